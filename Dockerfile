@@ -1,5 +1,5 @@
 # Builds the image from this clone. `docker build --target program --output dist .` writes only the Linux program.
-ARG RUST_IMAGE=rust:1.95
+ARG RUST_IMAGE=rust:1.100
 
 FROM $RUST_IMAGE AS build
 WORKDIR /src

@@ -11,7 +11,7 @@ permissions:
 
 env:
   # Pinned here and not in rust-toolchain.toml, which would break machines that cannot download a toolchain.
-  RUSTUP_TOOLCHAIN: 1.95.0
+  RUSTUP_TOOLCHAIN: 1.100.1
   # GitHub promises a disk of 14 GB, which leaves no room for the state of incremental builds.
   CARGO_INCREMENTAL: 0
   # This leaves room for a new build beside the cached one, and for 4 GB of tools and clients.
@@ -29,6 +29,9 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy,rustfmt
       # A release is checked without anything that was compiled before.
       - if: github.ref_type != 'tag'

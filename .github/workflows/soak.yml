@@ -9,7 +9,7 @@ permissions:
   contents: read
 
 env:
-  RUSTUP_TOOLCHAIN: 1.95.0
+  RUSTUP_TOOLCHAIN: 1.100.1
   # GitHub promises a disk of 14 GB, which leaves no room for the state of incremental builds.
   CARGO_INCREMENTAL: 0
 
@@ -51,6 +51,9 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy,rustfmt
       - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: cargo xtask fetch

@@ -32,7 +32,7 @@ fn main() -> Result<(), Box<dyn Error>> {
             writeln!(entries, "page!({:?}),", format!("docs/{section}/{name}"))?;
         }
     }
-    for path in EXAMPLES {
+    for path in ["CHANGELOG.md"].into_iter().chain(EXAMPLES) {
         writeln!(entries, "page!({path:?}),")?;
     }
     fs::write(Path::new(&env::var("OUT_DIR")?).join("pages.rs"), format!("&[{entries}]"))?;

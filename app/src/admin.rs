@@ -4,40 +4,95 @@ use std::cmp::Ordering;
 use std::fmt::Write as _;
 use std::io::Write;
 
-use anyhow::Result;
+use anyhow::{Result, bail};
+use cli_support::text::shell_word;
+use config::Names;
+use node::NodeFile;
+use sdk::cluster;
 use serde_json::{Value, json};
 
 use crate::arguments::Settings;
-use crate::contact::AdminClient;
-use crate::standby::promotion_text;
-use crate::which_exchange::{Purpose, Role};
+use crate::commands::load_with_names;
+use crate::contact::{AdminClient, Rejected};
+use crate::discovery::{self, Exchange};
+use crate::serve::start::start_flags::words_of;
+use crate::standby::{list, promotion_text};
+use crate::which_exchange::{Purpose, Role, data_flag};
 
 const CHANGE: Purpose = Purpose::Change(Role::Cluster);
 
 /// Prints one line per node, and then what the loss of one more node would mean.
 pub fn cluster_status(settings: &Settings, out: &mut dyn Write) -> Result<()> {
-    let state = AdminClient::of(settings, Purpose::Watch(Role::Cluster))?.get("cluster")?;
-    Ok(write!(out, "{}", status_text(&state))?)
+    Ok(write!(out, "{}", status_text(&status(settings)?))?)
+}
+
+/// Prints the same status as the admin API has it.
+pub fn cluster_json(settings: &Settings, out: &mut dyn Write) -> Result<()> {
+    Ok(writeln!(out, "{:#}", status(settings)?)?)
+}
+
+fn status(settings: &Settings) -> Result<Value> {
+    AdminClient::of(settings, Purpose::Watch(Role::Cluster))?.get("cluster")
 }
 
 /// Hands the leadership over, and returns when it has moved.
 pub fn lead(settings: &Settings, node: u8, out: &mut dyn Write) -> Result<()> {
-    let body = json!({ "node": node });
-    let state = AdminClient::of(settings, CHANGE)?.post_to_leader("cluster/leader", &body)?;
+    let state = ask_leader(settings, "lead", "cluster/leader", node)?;
     Ok(writeln!(out, "node {} leads, term {}", state["leader"], state["term"])?)
 }
 
 /// Removes a node from the cluster, and prints the remaining nodes.
 pub fn remove(settings: &Settings, node: u8, out: &mut dyn Write) -> Result<()> {
-    let body = json!({ "node": node });
-    let state = AdminClient::of(settings, CHANGE)?.post_to_leader("cluster/remove", &body)?;
+    let state = ask_leader(settings, "remove", "cluster/remove", node)?;
     Ok(write!(out, "node {node} is removed\n{}", status_text(&state))?)
+}
+
+/// Sends the request of `outcry cluster SUBCOMMAND NODE` to the leader. If only a follower is reached, the error has
+/// the command that reaches the leader.
+fn ask_leader(settings: &Settings, subcommand: &str, path: &str, node: u8) -> Result<Value> {
+    let client = AdminClient::of(settings, CHANGE)?;
+    let error = match client.post_to_leader(path, &json!({ "node": node })) {
+        Err(error)
+            if error.downcast_ref::<Rejected>().is_some_and(|rejected| rejected.status == 409) =>
+        {
+            error
+        }
+        result => return result,
+    };
+    let state = client.get("cluster")?;
+    let leader = cluster::leader([&state]).filter(|leader| state["node"] != *leader);
+    let Some(leader) = leader else { return Err(error) };
+    let command = format!("outcry cluster {subcommand} {node}");
+    if let Some(exchange) = running_node(&client, leader) {
+        bail!("node {leader} leads, so run: {command} {}", data_flag(&exchange.folder));
+    }
+    // The machines of a cluster usually have the same paths.
+    let command = [vec![command], words_of(settings)].concat().join(" ");
+    let nodes = load_with_names(settings, Names::AlsoOthers)?.local.cluster.nodes;
+    match nodes.get(leader - 1).and_then(|address| address.rsplit_once(':')) {
+        Some((host, _)) => {
+            let host = shell_word(host.trim_matches(['[', ']']));
+            bail!("node {leader} leads, so run: ssh {host} {command}")
+        }
+        None => bail!("node {leader} leads, so run this on its machine: {command}"),
+    }
+}
+
+/// The node with this number of the client's cluster, if it runs on this machine.
+fn running_node(client: &AdminClient, number: usize) -> Option<Exchange> {
+    let cluster = client.exchange.as_ref()?.cluster?;
+    let is_node = |exchange: &Exchange| {
+        let file = NodeFile::read(&store::Disk, &exchange.data);
+        exchange.cluster == Some(cluster)
+            && file.is_ok_and(|file| file.identity.node as usize == number)
+    };
+    discovery::running_nodes().into_iter().find(is_node)
 }
 
 /// Prints where each node's log ends, and recovers the cluster from the longest log.
 pub fn recover(settings: &Settings, force: bool, out: &mut dyn Write) -> Result<()> {
     let contact = AdminClient::of(settings, CHANGE)?;
-    for member in members(&contact.get("cluster")?) {
+    for member in list(&contact.get("cluster")?["members"]) {
         let (node, last) = (&member["node"], &member["lastFrame"]);
         match last.is_null() {
             true => writeln!(out, "node {node}  does not respond")?,
@@ -68,12 +123,8 @@ pub fn skip(settings: &Settings, sequence: u64, out: &mut dyn Write) -> Result<(
     Ok(writeln!(out, "command {sequence} is skipped, and the engine goes on")?)
 }
 
-fn members(state: &Value) -> &[Value] {
-    state["members"].as_array().map_or(&[], Vec::as_slice)
-}
-
 fn status_text(state: &Value) -> String {
-    let members = members(state);
+    let members = list(&state["members"]);
     let (mut text, mut up) = (String::new(), 0);
     let mut stopping = 0;
     for member in members {
@@ -118,7 +169,7 @@ fn status_text(state: &Value) -> String {
     }
     // A rejected node is listed even if it is no member.
     let all = members.iter().filter(|it| it["isVoter"] == true || it["refusal"].is_null()).count();
-    for problem in state["problems"].as_array().into_iter().flatten().filter_map(Value::as_str) {
+    for problem in list(&state["problems"]).iter().filter_map(Value::as_str) {
         let _ = writeln!(text, "{problem}");
     }
     let is_halted = |it: &Value| it["link"] != "up" || !it["haltedAt"].is_null();

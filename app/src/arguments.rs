@@ -10,7 +10,11 @@ use bot_runner::image::ImageFlags;
 use bot_runner::isolation::BotAccess;
 use clap::{Args, Subcommand, ValueEnum};
 use cli_support::open::path_parser;
+use cli_support::report_file::ReportFile;
 use drill::{DrillBot, Failover};
+use user_input::duration;
+
+use crate::rates::Rates;
 
 pub(crate) const DEFAULT_SEED: u64 = 7;
 
@@ -39,6 +43,9 @@ pub struct Exec {
     #[arg(long, value_delimiter = ',', conflicts_with_all = ["data", "url"])]
     #[arg(help_heading = "Generated prices")]
     pub symbols: Vec<String>,
+    /// Serve other venues' order books and their imbalance, as with `outcry serve --feed`; `generated` needs no network
+    #[arg(long, value_name = "BOOK,…", value_delimiter = ',', conflicts_with_all = ["data", "url"])]
+    pub feed: Vec<String>,
     #[command(flatten)]
     pub prices: PriceFlags,
     #[command(flatten)]
@@ -85,7 +92,7 @@ pub struct Settings {
     /// Data folder
     #[arg(long, value_name = "DIR", value_parser = path_parser())]
     pub data: Option<PathBuf>,
-    /// Override a setting, as in `--set log.durability=sync`; may be repeated
+    /// Override a setting, as in `--set log.durability=async`; may be repeated
     #[arg(long = "set", value_name = "KEY=VALUE")]
     pub set: Vec<String>,
 }
@@ -124,7 +131,7 @@ pub struct Serve {
     #[arg(long, requires = "demo")]
     pub no_bots: bool,
     /// Address to listen on: ADDRESS:PORT, or a PORT on 127.0.0.1; port 0 picks a free port
-    #[arg(long, alias = "port", value_name = "ADDR")]
+    #[arg(long, value_name = "ADDR")]
     pub listen: Option<String>,
     /// Random seed of generated prices, the demo's bots and the prices inside recorded candles; with --lockstep, of all
     /// generated values; default: 7
@@ -255,7 +262,7 @@ pub struct RunReport {
     #[command(flatten)]
     pub settings: Settings,
     /// Database URL, in the format of the setting `report.url`
-    #[arg(long = "database", alias = "url", value_name = "URL")]
+    #[arg(long = "database", value_name = "URL")]
     pub url: Option<String>,
     /// Unregister this database and exit, so that log retention no longer waits for it
     #[arg(long)]
@@ -284,7 +291,7 @@ pub struct Cluster {
     pub data: PathBuf,
     /// Port of node 1, optionally with a loopback address; the other nodes use the following ports.
     /// Default: 8081, or free ports if one of those is in use
-    #[arg(long, alias = "port", value_name = "ADDR")]
+    #[arg(long, value_name = "ADDR")]
     pub listen: Option<String>,
     /// Do not restart a node that exits
     #[arg(long)]
@@ -311,7 +318,13 @@ pub enum ClusterCommand {
     /// Make a new or existing data folder the first node of a cluster
     Begin(Settings),
     /// Show the status of all nodes, as reported by the configured node or a running demo
-    Status(Settings),
+    Status {
+        /// Print the response of the admin API as JSON
+        #[arg(long)]
+        json: bool,
+        #[command(flatten)]
+        settings: Settings,
+    },
     /// Transfer leadership to another node
     Lead {
         /// Number of the new leader
@@ -347,16 +360,39 @@ pub enum ClusterCommand {
 pub enum Drill {
     /// Start a cluster, inject faults while trading, and check that no acknowledged order is lost
     ///
-    /// Exits with 1 if a guarantee is violated.
-    Failover(Failover),
+    /// Exits with 1 if a guarantee is violated or a target is missed.
+    Failover(WithTargets<Failover>),
     /// Run your bot against a cluster while its nodes fail
     ///
     /// Exits with 1 if the bot does not handle the failures correctly.
     Bot(Box<DrillBot>),
     /// Lose a site while trading, promote its standby, and switch back; print recovery time and loss
     ///
-    /// Exits with 1 if a guarantee is violated.
-    Standby(drill::DrillStandby),
+    /// Exits with 1 if a guarantee is violated or a target is missed.
+    Standby(WithTargets<drill::DrillStandby>),
+}
+
+#[derive(Debug, Args)]
+pub struct WithTargets<T: Args> {
+    #[command(flatten)]
+    pub drill: T,
+    /// Longest outage that passes, as in 500ms or 2s; default: 8.64s, a day's budget at 99.99 %
+    #[arg(long, value_name = "TIME", value_parser = target_time)]
+    rto: Option<Duration>,
+    /// Most trading that a power failure without durability sync, or a forced promotion, may lose,
+    /// as in 200ms; default: 0, and no limit for a forced promotion
+    #[arg(long, value_name = "TIME", value_parser = target_time)]
+    rpo: Option<Duration>,
+}
+
+impl<T: Args> WithTargets<T> {
+    pub fn targets(&self) -> drill::RecoveryTargets {
+        drill::RecoveryTargets { rto: self.rto, rpo: self.rpo }
+    }
+}
+
+fn target_time(text: &str) -> Result<Duration, &'static str> {
+    duration::parse(text).ok_or("expected a time with its unit, such as 250ms or 1.5s")
 }
 
 #[derive(Debug, Args)]
@@ -383,17 +419,16 @@ pub struct Load {
     #[command(flatten)]
     pub trust: Trust,
     /// Orders and cancels per second, over all connections; several rates, as in 1000,5000, give a table of latencies
-    #[arg(long, default_value = "10000", value_delimiter = ',')]
-    #[arg(value_parser = clap::value_parser!(u64).range(1..))]
-    pub rate: Vec<u64>,
-    /// Write a chart of latency against rate to this HTML file
-    #[arg(long, value_name = "FILE", value_parser = path_parser())]
-    pub report: Option<PathBuf>,
+    #[arg(long, default_value = "10000")]
+    pub rate: Vec<Rates>,
+    /// Write a report: HTML (.html), JSON (.json) or JUnit (.xml); may be repeated
+    #[arg(long, value_name = "FILE")]
+    pub report: Vec<ReportFile>,
     /// Duration of the measurement at each rate, in seconds
-    #[arg(long, default_value_t = 10)]
+    #[arg(long, default_value_t = 10, value_parser = duration::seconds(0..=u32::MAX.into()))]
     pub seconds: u64,
     /// Warm-up before the measurement, in seconds
-    #[arg(long, default_value_t = 1)]
+    #[arg(long, default_value_t = 1, value_parser = duration::seconds(0..=u32::MAX.into()))]
     pub warm_up: u64,
     /// Number of connections; each uses its own account
     #[arg(long, default_value_t = 8, value_parser = clap::value_parser!(u16).range(1..=64))]
@@ -580,7 +615,7 @@ pub struct BenchFollower {
     #[arg(long, default_value_t = 43_000, value_parser = clap::value_parser!(u64).range(1_000..=1_000_000))]
     pub rate: u64,
     /// Duration of the load
-    #[arg(long, default_value_t = 30, value_parser = clap::value_parser!(u64).range(5..=3_600))]
+    #[arg(long, default_value_t = 30, value_parser = duration::seconds(5..=3_600))]
     pub seconds: u64,
     /// Send the orders over the WebSocket API, or over standard FIX
     #[arg(long, default_value = "websocket", value_parser = ["websocket", "fix"])]
@@ -601,11 +636,4 @@ pub struct BenchEngine {
     /// Measure only the order book, without accounts, balances and fees
     #[arg(long)]
     pub book_only: bool,
-}
-
-/// Parses a date such as 2026-01-31.
-pub(crate) fn days_since_1970(text: &str) -> Option<u64> {
-    let parts: Vec<u64> = text.split('-').map(|part| part.parse().ok()).collect::<Option<_>>()?;
-    let [year, month, day] = parts[..] else { return None };
-    protocol::date::days((year, month, day))
 }

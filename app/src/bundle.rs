@@ -1,8 +1,8 @@
 //! `outcry bundle`: packs a range of an exchange's log into one file, to reproduce it on another machine.
 //!
-//! A bundle is a zip file with a data folder and `bundle.json`. The folder begins at a snapshot and lacks the
-//! key for the secrets in its log. `bundle.json` names the build that packed it, and the result of its
-//! replay.
+//! A bundle is a zip file with a data folder and `bundle.json`. The folder begins at a snapshot, has stand-ins
+//! for the API keys, and lacks the key for the secrets in its log. `bundle.json` names the build that packed it,
+//! and the result of its replay.
 
 use std::fs::{self, File, Permissions};
 use std::io::{self, Read, Seek, Write};
@@ -10,10 +10,11 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
+use gateway_core::secret_filter::SecretFilter;
 use inspect::point_in_time::PointInTime;
-use inspect::replay;
-use node::CopyRange;
+use inspect::{fault_hits, replay};
 use node::offline::Folder;
+use node::{CopyRange, KeyStandIns};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 use zip::write::SimpleFileOptions;
@@ -45,9 +46,13 @@ pub fn pack(
     ensure!(first <= last, "it begins with command {first} and ends with {last}");
     let scratch = scratch()?;
     let part = CopyRange { after: first - 1, last, has_key: false, needs_history: false };
+    let original = scratch.path().join("original");
+    node::copy(&folder, data, part, &original, folder.node.identity.cluster, |_| Ok(()))?;
+    // The bundle's events are made anew, which would hide that the commands do not give those of the log.
+    replay::replay(&original, u64::MAX, true, &mut io::sink())?;
     let packed = scratch.path().join("data");
-    node::copy(&folder, data, part, &packed, folder.node.identity.cluster)?;
-    inspect::fault_hits::copy(data, &packed)?;
+    let stand_ins = node::copy_with_stand_ins(&original, &packed)?;
+    copy_fault_hits(data, &stand_ins, &packed)?;
     let outcome = replay::replay(&packed, u64::MAX, true, &mut io::sink())?;
     let about = json!({ "version": env!("CARGO_PKG_VERSION"), "outcome": outcome.to_string() });
     fs::write(packed.join(MANIFEST), format!("{about:#}\n"))?;
@@ -59,6 +64,19 @@ pub fn pack(
     }
     written.with_context(|| format!("cannot write {}", file.display()))?;
     Ok(writeln!(out, "{}: {outcome}", file.display())?)
+}
+
+/// A hit repeats what a client has sent, and the files of earlier releases may have keys there.
+fn copy_fault_hits(data: &Path, stand_ins: &KeyStandIns, into: &Path) -> Result<()> {
+    let filter = SecretFilter::default();
+    stand_ins.keys().for_each(|key| filter.add(key.as_bytes()));
+    for (from, to) in fault_hits::paths(data).iter().zip(fault_hits::paths(into)) {
+        if from.exists() {
+            let hits = fs::read(from).with_context(|| format!("cannot read {}", from.display()))?;
+            fs::write(to, filter.hide(&String::from_utf8_lossy(&hits)).as_bytes())?;
+        }
+    }
+    Ok(())
 }
 
 fn write_zip(folder: &Path, file: File) -> Result<()> {

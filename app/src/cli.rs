@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use bot_runner::folder_view::ViewFolders;
 use clap::{CommandFactory, Parser, Subcommand};
 use inspect::point_in_time::PointInTime;
 
@@ -79,7 +80,7 @@ pub enum Command {
     ///
     /// Exits with 1 if the bot fails a scenario, and with 2 if nothing was tried or the run is
     /// incomplete.
-    Certify(certify::Certify),
+    Certify(Box<certify::Certify>),
     /// Show your bot's requests and their responses as they happen
     Requests(steer::Requests),
     /// Move a price of the running exchange
@@ -165,7 +166,7 @@ pub enum Command {
         #[arg(long, value_name = "SEQ|TIME")]
         at: Option<PointInTime>,
         /// Folder to create
-        #[arg(long, alias = "into", value_name = "NEW", value_parser = path_parser())]
+        #[arg(long, value_name = "NEW", value_parser = path_parser())]
         out: PathBuf,
     },
     /// Create an archive that reproduces a run, for a bug report
@@ -239,7 +240,7 @@ pub enum Command {
         #[command(flatten)]
         data: DataFolder,
         /// Also check this history database, in the format of the setting `report.url`
-        #[arg(long = "database", alias = "url", value_name = "URL")]
+        #[arg(long = "database", value_name = "URL")]
         url: Option<String>,
     },
     /// Rebuild a corrupt event log from the command log
@@ -283,6 +284,12 @@ pub enum Command {
     /// Used by --image: give a run a container of its own
     #[command(subcommand, hide = true)]
     RunContainer(RunContainer),
+    /// Used by certify, drills and comparisons: give a run a private view of the current folder
+    #[command(hide = true)]
+    FolderView(ViewFolders),
+    /// Used by the Python and npm packages: turn a test's options into arguments of `serve`
+    #[command(hide = true)]
+    FixtureOptions,
 }
 
 #[cfg(test)]
@@ -320,8 +327,12 @@ mod tests {
             let error =
                 Cli::command().no_binary_name(true).try_get_matches_from(&words).unwrap_err();
             let text = help::shortened(error, Cli::command(), &words).to_string();
-            assert!(text.lines().count() <= 40, "{text}");
-            assert!(text.lines().all(|line| line.chars().count() <= 100), "{text}");
+            // A terminal of 24 rows also shows the command and the next prompt.
+            let is_serve = words.len() == 2;
+            let rows_max = if is_serve { 22 } else { 40 };
+            let columns_max = if is_serve { 80 } else { 100 };
+            assert!(text.lines().count() <= rows_max, "{text}");
+            assert!(text.lines().all(|line| line.chars().count() <= columns_max), "{text}");
             for topic in ["--demo", "stocks", "bot", "drill", "market data"] {
                 assert!(text.contains(topic), "{topic} in:\n{text}");
             }
@@ -392,27 +403,6 @@ mod tests {
         for shell in <clap_complete::Shell as clap::ValueEnum>::value_variants() {
             let script = String::from_utf8(Cli::completions(*shell)).unwrap();
             assert!(script.contains("skip-idle"), "{shell}");
-        }
-    }
-
-    #[test]
-    fn an_old_spelling_means_the_same_as_the_new_one() {
-        for (command, old, new, rest) in [
-            ("fork", "--into", "--out", "new"),
-            ("itch export", "--into", "--out", "files"),
-            ("verify", "--url", "--database", "sqlite:a"),
-            ("run report", "--url", "--database", "sqlite:a"),
-            ("report day", "--url", "--database", "sqlite:a"),
-            ("serve", "--port", "--listen", "9000"),
-            ("certify", "--port", "--listen", "9000 -- bot"),
-            ("feed read", "--depth", "--obi-depth", "5"),
-            ("feed replay a.gz", "--market", "--binance-market", "spot"),
-        ] {
-            let parse = |flag| {
-                let line = format!("outcry {command} {flag} {rest}");
-                format!("{:?}", Cli::try_parse_from(line.split(' ')).unwrap())
-            };
-            assert_eq!(parse(old), parse(new));
         }
     }
 

@@ -8,14 +8,15 @@ use anyhow::{Context, Result, bail, ensure};
 use bot_runner::generated::is_generated;
 use certify::Certify;
 use cli_support::Signals;
-use cli_support::escape::escaped;
+use cli_support::escaped::escaped;
 use config::import::{import, write_tables};
 use config::local::ClusterSettings;
-use config::{Account, Changes, Config, Fused, Local, plan, still_in_force};
+use config::{Account, Changes, Config, Deletions, Fused, KeyText, Local, plan};
 use engine::Engine;
 use gateway_core::exchange_info;
 use marketdata::names::Pair;
-use markets::demo::DemoMarket;
+use markets::demo::{DemoMarket, QUIET_SYMBOL};
+use markets::demo_stocks::DemoStocks;
 use markets::price_models;
 use node::offline::Folder;
 use node::seal::{Sealer, link_key, random_bytes};
@@ -69,7 +70,8 @@ pub(crate) fn planner(config: &Config) -> Planner {
     Box::new(move |state| {
         let data = &config.local.data_directory;
         let sealer = Sealer::open_or_create(data)?;
-        let mut changes = Changes::new(state, &sealer, data);
+        let mut changes = Changes::new(&config, state, &sealer, node_link::now());
+        // The file only adds to the simulation's own venue, so nothing counts as deleted.
         let plan = plan(&changes.of(&config)?, state, &sealer)?;
         Ok(plan.commands().cloned().chain(changes.into_records()).collect())
     })
@@ -126,29 +128,50 @@ fn plan_text(settings: &arguments::Settings) -> Result<String> {
         Some(sealer) => sealer,
         None => Sealer::in_memory(random_bytes()?),
     };
-    let mut changes = Changes::new(&state, &sealer, data);
-    let mut proposed = plan::unchecked(&changes.of(&config)?, &state, &sealer)?;
+    let now = node_link::now();
+    let mut changes = Changes::new(&config, &state, &sealer, now);
+    let mut changed = changes.of(&config)?;
+    let mut demo = demo_beside(&config, &state)?;
+    if let Some(demo) = &mut demo {
+        demo.venue = changes.returning_from(std::mem::take(&mut demo.venue));
+        *demo = changes.of(demo)?;
+    }
+    let deletions = Deletions::find(&config, &mut changes, KeyText::Whole)?;
+    if deletions.may_destroy_orders() {
+        deletions.check_open_orders(&engine)?;
+    }
+    deletions.apply(&mut changed.venue, demo.as_mut().map(|demo| &mut demo.venue), &state);
+    let mut proposed = plan::unchecked(&changed, &state, &sealer)?;
+    drop(changed);
+    if let Some(demo) = &demo {
+        proposed.steps.extend(plan::unchecked(demo, &state, &sealer)?.steps);
+    }
     proposed.dry_run(&mut engine)?;
-    proposed.steps.extend(price_models::steps(&config.venue, &state, node_link::now()));
-    let mut kept = None;
-    if changes.kept() > 0 {
-        kept = Some(plan::unchecked(&config, &VenueState::of(&engine), &sealer)?);
+    proposed.steps.extend(price_models::steps(&config.venue, &deletions, &state, now));
+    proposed.steps.extend(deletions.steps(&state, |_| true));
+    if changes.kept() == 0 {
+        return Ok(proposed.to_string());
     }
-    let mut removed = Vec::new();
-    // The log does not say which items the demo's flags have added, and only a start has those flags.
-    if settings.config.is_some() && !has_demo_beside(&config, &state)? {
-        removed = still_in_force(&config, None, &state, &sealer)?;
-    }
-    Ok(proposed.text_with_differences(kept.as_ref(), &removed))
+    let kept = plan::unchecked(&config, &VenueState::of(&engine), &sealer)?;
+    Ok(proposed.text_with_differences(&kept))
 }
 
-/// Whether `serve --demo` has added its accounts to the configured ones. A demo cluster has them in its file.
-fn has_demo_beside(config: &Config, state: &VenueState) -> Result<bool> {
-    let of_demo = DemoMarket::default().configuration()?.venue.accounts;
+/// The demo's configuration, if `serve --demo` has added its accounts to the configured ones. A demo cluster has them
+/// in its file.
+fn demo_beside(config: &Config, state: &VenueState) -> Result<Option<Config>> {
+    let demo = DemoMarket::default().configuration()?;
     let exists = |account: &Account| state.accounts.contains_key(&account.name);
     let is_configured =
         |account: &Account| config.venue.accounts.iter().any(|own| own.name == account.name);
-    Ok(of_demo.iter().all(exists) && !of_demo.iter().all(is_configured))
+    let accounts = &demo.venue.accounts;
+    if !accounts.iter().all(exists) || accounts.iter().all(is_configured) {
+        return Ok(None);
+    }
+    if state.instruments.keys().any(|symbol| symbol.as_str() == QUIET_SYMBOL) {
+        return Ok(Some(demo));
+    }
+    let stocks = Some(DemoStocks::shipped(&[])?.around_the_clock(0));
+    DemoMarket { stocks, ..DemoMarket::default() }.configuration().map(Some)
 }
 
 /// `instruments import`. Returns false if a symbol was rejected.

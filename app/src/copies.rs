@@ -1,22 +1,27 @@
 //! Copies of data folders: backup, restore, and forks from a point in time.
 
+use std::fs;
 use std::io::Write;
 use std::path::Path;
 use std::time::Duration;
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, bail, ensure};
+use history::{Target, sqlite};
 use inspect::point_in_time::{PointInTime, utc};
+use live_feed::known_sources::KnownSources;
 use node::CopyRange;
 use node::offline::{Folder, Unconfirmed};
 use node::seal::{Sealer, random_bytes};
 use protocol::Stamp;
 use sdk::Rest;
 use serde_json::Value;
-use store::segment::LogKind;
+use store::Disk;
+use store::segment::{LogKind, first_tail};
 use tracing::warn;
 
 use crate::bundle;
 use crate::discovery::Exchange;
+use crate::report_check::check_continues;
 
 const READINESS_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -26,14 +31,13 @@ pub fn fork(data: &Path, at: Option<PointInTime>, into: &Path, out: &mut dyn Wri
     let (data, folder) = (opened.folder(), Folder::open(opened.folder())?);
     let last = at.map_or(Ok(u64::MAX), |at| at.command(&folder))?;
     let id = u128::from_le_bytes(random_bytes()?);
-    let sequence = node::copy(&folder, data, CopyRange::up_to(last), into, id)?;
-    node::ignore_in_git(into);
+    let sequence = node::copy(&folder, data, CopyRange::up_to(last), into, id, |_| Ok(()))?;
     write_extent(&folder, into, sequence, out)?;
     if opened.is_bundle() {
         Sealer::open_or_create(into)?;
         writeln!(
             out,
-            "a bundle has no API secrets: set admin.token, and add new keys through the admin API"
+            "a bundle has no API keys or secrets: set admin.token, and add new keys through the admin API"
         )?;
     }
     let into = into.display();
@@ -48,12 +52,49 @@ pub fn backup(data: &Path, to: &Path, out: &mut dyn Write) -> Result<()> {
     if let Err(error) = check_is_current(data) {
         warn!("{error:#}");
     }
-    let sequence = node::copy(&folder, data, all, to, folder.node.identity.cluster)?;
-    inspect::fault_hits::copy(data, to)?;
-    tls::copy_local_ca(data, to)?;
+    let sequence = node::copy(&folder, data, all, to, folder.node.identity.cluster, |copy| {
+        inspect::fault_hits::copy(data, copy)?;
+        tls::copy_local_ca(data, copy)?;
+        KnownSources::copy(data, copy)?;
+        copy_database(&folder, data, copy)
+    })?;
+    let copy = Folder::open(to)?;
+    set_aside_unmatched_database(&copy, to)?;
     write_extent(&folder, to, sequence, out)?;
-    let stamp = Stamp(Folder::open(to)?.last_tail(LogKind::Commands)?.stamp);
-    Ok(writeln!(out, "its last command is from {}", utc(stamp))?)
+    let stamp = Stamp(copy.last_tail(LogKind::Commands)?.stamp);
+    writeln!(out, "its last command is from {}", utc(stamp))?;
+    Ok(writeln!(out, "it has the API keys and secrets, so git ignores its files")?)
+}
+
+/// Copies `report.db`. One that cannot be copied stops the backup only if the log cannot replace it.
+fn copy_database(folder: &Folder, data: &Path, copy: &Path) -> Result<()> {
+    let database = sqlite::path_in(data);
+    if !database.exists() {
+        return Ok(());
+    }
+    let Err(error) = sqlite::copy(&database, &sqlite::path_in(copy)) else { return Ok(()) };
+    let database = database.display();
+    let has_whole_log = first_tail(&Disk, &folder.data_dir.log, LogKind::Events)?.position == 0;
+    ensure!(
+        has_whole_log,
+        "cannot copy {database}, which has rows that retention has removed from the log: {error}. Keep \
+         your last backup. If that file is damaged, move it away"
+    );
+    warn!("not copied: {database}: {error}. `outcry run report` makes it again from the log");
+    Ok(())
+}
+
+/// A restored exchange could not go on with a database that does not continue in its log. It may have the only copy of
+/// its rows, so it stays under another name.
+fn set_aside_unmatched_database(copy: &Folder, data: &Path) -> Result<()> {
+    let database = sqlite::path_in(data);
+    let Err(error) = check_continues(&Target::parse("", data, None)?, copy) else { return Ok(()) };
+    if !matches!(error.downcast_ref(), Some(history::read::Error::Missing { .. })) {
+        let kept = database.with_extension("db.unmatched");
+        fs::rename(&database, &kept)?;
+        warn!("the history database is kept as {}, and is not restored: {error:#}", kept.display());
+    }
+    Ok(())
 }
 
 /// Fails if the node that runs on this folder may lack commands that another node or site has acknowledged.
@@ -95,14 +136,12 @@ fn write_extent(source: &Folder, copy: &Path, last: u64, out: &mut dyn Write) ->
 
 /// `outcry restore`: creates a data folder from a backup, which is left unchanged.
 pub fn restore(from: &Path, to: &Path, out: &mut dyn Write) -> Result<()> {
-    anyhow::ensure!(
+    ensure!(
         from.exists(),
         "cannot restore {}: name a folder that `outcry backup` has made",
         from.display()
     );
-    backup(from, to, out).with_context(|| format!("cannot restore {}", from.display()))?;
-    node::ignore_in_git(to);
-    Ok(())
+    backup(from, to, out).with_context(|| format!("cannot restore {}", from.display()))
 }
 
 /// `outcry unarchive`: extends the logs back to the beginning of their archive.

@@ -24,11 +24,12 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// Returns only for `--check`, or with an exit status if the command was not started.
 pub fn exec(options: &Exec, out: &mut dyn Write) -> Result<(), (u8, anyhow::Error)> {
     let alternative =
-        "change its URLs (see `outcry docs start/clients`), or run its container with --image";
+        "run its container with --image, or change its URLs (see `outcry docs start/clients`)";
     platform::require_linux("isolating a bot", alternative)
         .map_err(|error| (NOT_ISOLATED, error.into()))?;
     if options.check {
-        return isolation::exec::check(out).map_err(|error| (NOT_ISOLATED, error));
+        return isolation::exec::check(&options.command, out)
+            .map_err(|error| (NOT_ISOLATED, error));
     }
     options.account.check().map_err(|error| (NOT_ISOLATED, error))?;
     let bot = Bot {
@@ -100,12 +101,15 @@ fn start_demo(options: &Exec, folder: &Path) -> Result<Target> {
     let own = [
         format!("data.runtime_directory={}", memory.path().display()),
         "demo.extras=tls,fix".to_owned(),
+        // Its folder is deleted afterwards.
+        "log.durability=async".to_owned(),
     ];
     command.args(own.iter().chain(&settings.set).flat_map(|it| ["--set", it]));
     command.args(settings.config.iter().flat_map(|it| [Path::new("--config"), it]));
     command.args(options.stocks.then_some("--stocks"));
     command.args(options.account.flags()).args(options.prices.flags());
     command.args(options.symbols.iter().map(|symbol| format!("--symbols={symbol}")));
+    command.args(options.feed.iter().map(|book| format!("--feed={book}")));
     let mut process = Process::serve(&mut command, &folder.join("exchange.log"))?;
     process
         .wait_until_ready(START_TIMEOUT)

@@ -18,6 +18,7 @@ use feed_tools::replay::{Input, write_tables};
 use live_feed::venues::Venues;
 use marketdata::{ObiDepths, UpdateDetails};
 use recordings::captures::feeds;
+use user_input::duration;
 
 use crate::data_folder::named_or_chosen;
 use crate::discovery::DEFAULT_FOLDER;
@@ -29,7 +30,7 @@ pub enum Feed {
     Watch(Watch),
     /// Record the raw messages of live venues, with their receive times
     Record(Record),
-    /// Follow live venues for a minute, and compare their books with fresh snapshots
+    /// Follow live venues for a minute, and compare books, trades and mark prices with the venues' answers
     Check(Check),
     /// Print each update of a running feed with its signals, from shared memory
     Read(Read),
@@ -40,9 +41,6 @@ pub enum Feed {
 /// Which venues, and how they are reached.
 #[derive(Debug, Args)]
 struct VenueFlags {
-    /// Venue of the symbols that name none; may be repeated
-    #[arg(long = "venue", value_name = "VENUE", hide = true)]
-    venues: Vec<String>,
     /// Book to follow, as in binance:BTCUSDT; may be repeated. The venues are binance, binance-us, binance-usdm, bitget,
     /// bitget-usdt-futures, bitget-coin-futures, bitget-usdc-futures, and without a network generated-a and generated-b
     #[arg(long = "symbol", value_name = "VENUE:SYMBOL", required = true)]
@@ -67,7 +65,7 @@ struct VenueFlags {
     levels_max: Option<usize>,
     /// Data that is delayed by more than this many milliseconds is stale
     #[arg(long, value_name = "MS", default_value_t = 2_000)]
-    #[arg(value_parser = clap::value_parser!(u64).range(500..=3_600_000))]
+    #[arg(value_parser = duration::milliseconds(500..=3_600_000))]
     delay_max_ms: u64,
     /// Bitget: API version, v2 or v3
     #[arg(long, value_name = "VERSION")]
@@ -76,7 +74,7 @@ struct VenueFlags {
     #[arg(long, value_name = "CHANNEL")]
     bitget_channel: Option<String>,
     /// Stop after this many seconds; default: run until interrupted
-    #[arg(long)]
+    #[arg(long, value_parser = duration::seconds(0..=u32::MAX.into()))]
     seconds: Option<u64>,
 }
 
@@ -94,12 +92,7 @@ impl VenueFlags {
             delay_max_ms: self.delay_max_ms,
             ..FeedSettings::default()
         };
-        Venues {
-            names: self.venues,
-            settings,
-            snapshot_levels: self.snapshot_levels,
-            refresh_ns: 0,
-        }
+        Venues { settings, snapshot_levels: self.snapshot_levels, refresh_ns: 0 }
     }
 }
 
@@ -111,7 +104,7 @@ pub struct Watch {
     #[arg(long)]
     json: bool,
     /// Refresh interval in milliseconds; default: 500 on a terminal, otherwise 1000
-    #[arg(long, value_name = "MS", value_parser = clap::value_parser!(u64).range(10..=3_600_000))]
+    #[arg(long, value_name = "MS", value_parser = duration::milliseconds(10..=3_600_000))]
     interval_ms: Option<u64>,
     /// Also write the books to DIR/feed, for the gateways of that data folder
     #[arg(long, value_name = "DIR")]
@@ -135,17 +128,18 @@ pub struct Record {
     /// Start a new file after this many MiB
     #[arg(long, value_name = "MIB", default_value_t = 256, value_parser = clap::value_parser!(u64).range(1..=1 << 20))]
     file_mib: u64,
-    /// Maximum size of all files in MiB; the oldest ones are deleted
-    #[arg(long, value_name = "MIB", default_value_t = 8_192, value_parser = clap::value_parser!(u64).range(2..=1 << 30))]
-    total_mib: u64,
+    /// Maximum size of all files in MiB; the oldest ones are deleted. Default: keep all
+    #[arg(long, value_name = "MIB", value_parser = clap::value_parser!(u64).range(2..=1 << 30))]
+    total_mib: Option<u64>,
 }
 
 /// Returns false if some messages were not written.
 pub fn record(args: Record, signals: &Signals, out: &mut dyn Write) -> Result<bool> {
-    ensure!(args.total_mib >= 2 * args.file_mib, "--total-mib is to have room for two files");
+    let has_room = args.total_mib.is_none_or(|total_mib| total_mib >= 2 * args.file_mib);
+    ensure!(has_room, "--total-mib is to have room for two files");
     let sizes = RecordOptions {
         file_bytes_max: args.file_mib * MIB,
-        total_bytes_max: args.total_mib * MIB,
+        total_bytes_max: args.total_mib.map(|total_mib| total_mib * MIB),
     };
     let seconds = args.venues.seconds;
     feed_tools::record::record(args.venues.into_venues(), seconds, &args.out, sizes, signals, out)
@@ -183,7 +177,7 @@ pub struct Read {
     #[arg(long, value_name = "DIR")]
     data: Option<PathBuf>,
     /// Depths of the imbalances: numbers of levels, or bands as in 10bps; default: 5,10,20
-    #[arg(long = "obi-depth", alias = "depth", value_name = "DEPTH,…")]
+    #[arg(long = "obi-depth", value_name = "DEPTH,…")]
     depth: Option<ObiDepths>,
     /// Add this many of the best levels of each side
     #[arg(long, value_name = "N", default_value_t = 0)]
@@ -213,7 +207,7 @@ pub struct Replay {
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
     /// Depths of the imbalances in that file: numbers of levels, or bands as in 10bps
-    #[arg(long = "obi-depth", alias = "depth", value_name = "DEPTH,…")]
+    #[arg(long = "obi-depth", value_name = "DEPTH,…")]
     #[arg(default_value = "5,10,20", requires = "out")]
     depth: ObiDepths,
     /// Add columns for this many of the best levels of each side
@@ -227,7 +221,7 @@ pub struct Replay {
     #[arg(long, value_name = "FILE", requires = "out")]
     trades: Option<PathBuf>,
     /// Symbols to read from the files. A single one also names files that have none
-    #[arg(long, alias = "symbol", value_delimiter = ',', requires = "out", conflicts_with_all = ["expect", "market"])]
+    #[arg(long, value_delimiter = ',', requires = "out", conflicts_with_all = ["expect", "market"])]
     symbols: Vec<String>,
     /// Time zone of times that have none, as in America/New_York or +03:00; default: UTC
     #[arg(long, value_name = "ZONE", allow_hyphen_values = true, requires = "out")]
@@ -259,7 +253,7 @@ pub fn replay(args: Replay, signals: &Signals, out: &mut dyn Write) -> Result<bo
 
 fn parse_interval(text: &str) -> Result<u64, &'static str> {
     let valid = Duration::from_millis(1)..=Duration::from_secs(86_400);
-    let interval = gateway_faults::parse_duration(text).filter(|interval| valid.contains(interval));
+    let interval = duration::parse(text).filter(|interval| valid.contains(interval));
     interval
         .map(|interval| interval.as_nanos() as u64)
         .ok_or("expected a time from 1ms to 24h, as in 100ms or 1s")

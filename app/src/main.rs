@@ -6,7 +6,7 @@ use std::process::ExitCode;
 
 use anyhow::Result;
 use clap::CommandFactory;
-use cli_support::escape::{EscapingWriter, escaped};
+use cli_support::escaped::{EscapingWriter, escaped};
 use cli_support::progress_line;
 use inspect::explain::{self, ExplainOptions};
 use inspect::state::StateFilter;
@@ -90,8 +90,8 @@ fn run_in_place(command: Command) -> Result<u8> {
         Command::Backtest(args) => Some(&args.container),
         _ => None,
     };
-    let is_drill = matches!(command, Command::Drill(_));
-    if container.is_some() || is_drill || platform::virtual_clock::is_in_use() {
+    let uses_namespaces = matches!(command, Command::Drill(_) | Command::FolderView(_));
+    if container.is_some() || uses_namespaces || platform::virtual_clock::is_in_use() {
         platform::linux::give_up_file_capabilities()?;
     }
     let Some(container) = container else { return run(command) };
@@ -152,7 +152,7 @@ fn run(command: Command) -> Result<u8> {
         }
         Command::Market(market) => markets::market(market, out)?,
         Command::Serve { serve: mut args, markets } => {
-            serve::stocks::apply_flag(&mut args)?;
+            serve::start::stocks::apply_flag(&mut args)?;
             serve::serve(&args, &markets, &signals::of_server(args.with_parent)?)?
         }
         Command::Run(Run::Node(args)) => {
@@ -163,17 +163,29 @@ fn run(command: Command) -> Result<u8> {
                 args.serve.pin.core.is_none() && !args.serve.pin.low_latency,
                 "a gateway has no engine: give --pin or --low-latency to `outcry run node`"
             );
-            serve::stocks::apply_flag(&mut args.serve)?;
+            serve::start::stocks::apply_flag(&mut args.serve)?;
             serve::run_gateway(&args, &signals::of_server(args.serve.with_parent)?)?
         }
         Command::Run(Run::Report(args)) => _ = report::run(&args, &signals()?)?,
         Command::Cluster(cluster) => run_cluster(&cluster, out)?,
         Command::Standby(command) => outcry::standby::run(command, out)?,
         Command::Drill(Drill::Standby(args)) => {
-            status = status_of(drill::standby(&args, &start_drill_site, &signals()?, out)?)
+            status = status_of(drill::standby(
+                &args.drill,
+                args.targets(),
+                &start_drill_site,
+                &signals()?,
+                out,
+            )?)
         }
         Command::Drill(Drill::Failover(args)) => {
-            status = status_of(drill::failover(&args, &start_drill_site, &signals()?, out)?)
+            status = status_of(drill::failover(
+                &args.drill,
+                args.targets(),
+                &start_drill_site,
+                &signals()?,
+                out,
+            )?)
         }
         Command::Drill(Drill::Bot(args)) => {
             status = drill::bot(&args, &start_drill_site, &signals()?, out)? as u8;
@@ -188,6 +200,8 @@ fn run(command: Command) -> Result<u8> {
         Command::RunContainer(RunContainer::Exec { number, command }) => {
             status = run_container::exec(number, command)?;
         }
+        Command::FolderView(folders) => bot_runner::folder_view::hold(&folders)?,
+        Command::FixtureOptions => outcry::fixture_options::write(std::io::stdin().lock(), out)?,
         Command::Backtest(args) => status = backtest::backtest(&args, &signals()?, out)?,
         Command::Certify(mut args) => {
             commands::add_traded_symbol(&mut args);
@@ -286,7 +300,8 @@ fn status_of(has_passed: bool) -> u8 {
 fn run_cluster(args: &Cluster, out: &mut dyn Write) -> Result<()> {
     match &args.command {
         Some(ClusterCommand::Begin(settings)) => commands::begin_cluster(settings),
-        Some(ClusterCommand::Status(settings)) => admin::cluster_status(settings, out),
+        Some(ClusterCommand::Status { json: true, settings }) => admin::cluster_json(settings, out),
+        Some(ClusterCommand::Status { settings, .. }) => admin::cluster_status(settings, out),
         Some(ClusterCommand::Lead { node, settings }) => admin::lead(settings, *node, out),
         Some(ClusterCommand::Remove { node, settings }) => admin::remove(settings, *node, out),
         Some(ClusterCommand::Recover { force, settings }) => admin::recover(settings, *force, out),

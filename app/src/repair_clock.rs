@@ -42,7 +42,7 @@ pub fn repair_clock(data: &Path, out: &mut dyn Write) -> Result<()> {
         engine.describe(&mut venue);
         // A start takes the parts that are empty from the snapshot.
         let fix_sessions = kept.parts().fix_sessions.unwrap_or_default().to_vec();
-        let parts = [Vec::new(), accounts, Vec::new(), Vec::new(), fix_sessions];
+        let parts = [Vec::new(), accounts, Vec::new(), Vec::new(), fix_sessions, Vec::new()];
         SavedViews::write(new, facts, parts, &venue, None)
     };
     node::restart_from_snapshot(data, set_back, add_views)?;

@@ -17,14 +17,21 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Fails if the database has rows that do not belong to the log of this data folder.
 pub(crate) fn check_belongs(target: &Target, folder: &Folder) -> Result<()> {
-    let Some(fingerprint) = history::read::history(target)?.fingerprint()? else { return Ok(()) };
+    if let Some(sequence) = check_continues(target, folder)? {
+        folder.warn_of_later_commands("the history database", sequence);
+    }
+    Ok(())
+}
+
+/// Fails unless the log continues the database. Returns the database's last command, if it has any.
+pub(crate) fn check_continues(target: &Target, folder: &Folder) -> Result<Option<u64>> {
+    let Some(fingerprint) = history::read::history(target)?.fingerprint()? else { return Ok(None) };
     let found = folder.compare(fingerprint)?;
     let first = first_tail(&Disk, &folder.data_dir.log, LogKind::Events)?.last_begun() + 1;
     history::Error::check(found, target.name())?;
     let (database, sequence) = (target.name().to_owned(), fingerprint.sequence);
     ensure!(sequence + 1 >= first, history::Error::Gap { database, sequence, first });
-    folder.warn_of_later_commands("the history database", sequence);
-    Ok(())
+    Ok(Some(sequence))
 }
 
 /// Warns if the database lacks commands of the log. The writer of a running exchange gets a moment to add them.

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, bail, ensure};
 use clap::{Args, Subcommand, ValueEnum};
 use cli_support::Signals;
-use cli_support::escape::EscapingWriter;
+use cli_support::escaped::EscapingWriter;
 use cli_support::open::path_parser;
 use cli_support::progress::Progress;
 use history::read::export::{Format, of_day};
@@ -16,9 +16,9 @@ use history::tables::{TABLES, Table, table};
 use history::{Target, read};
 use node::offline::Folder;
 use pnl::{Summary, default_quote};
+use protocol::date::parse_day;
 use tracing::warn;
 
-use crate::arguments::days_since_1970;
 use crate::data_folder;
 use crate::discovery::DEFAULT_FOLDER;
 use crate::report_check::{check_belongs, warn_if_behind};
@@ -50,7 +50,7 @@ struct From {
     data: Option<PathBuf>,
     /// Database URL, in the format of the setting `report.url`; default: report.db in the data
     /// folder
-    #[arg(long = "database", alias = "url", value_name = "URL")]
+    #[arg(long = "database", value_name = "URL")]
     #[arg(default_value = "", hide_default_value = true)]
     url: String,
 }
@@ -143,7 +143,7 @@ enum FileFormat {
 struct Day(String, u64);
 
 fn day_of(text: &str) -> Result<Day, String> {
-    let day = days_since_1970(text).ok_or("not a day as in 2026-12-18")?;
+    let day = parse_day(text).ok_or("not a day as in 2026-12-18")?;
     Ok(Day(text.to_owned(), day))
 }
 

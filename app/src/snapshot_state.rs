@@ -1,7 +1,7 @@
 //! The exchange's state in a snapshot, converted to the form that its events would have produced.
 
 use accounts::{Order, OrderList};
-use anyhow::Result;
+use anyhow::{Context, Result};
 use engine::{Engine, Level, OpenOrder};
 use itch::Translator;
 use marketdata::orders::{OrderBooks, RestoredOrder};
@@ -34,6 +34,20 @@ pub(crate) fn snapshot(
         }
     }
     newest.map(|(facts, bytes)| Ok((facts, load(&facts, &bytes)?))).transpose()
+}
+
+/// Returns the oldest snapshot that an event log which begins at `begins_at` continues, or `None` if the log is
+/// complete.
+pub(crate) fn oldest_snapshot(
+    folder: &Folder,
+    begins_at: u64,
+) -> Result<Option<(SnapshotFacts, Engine)>> {
+    if begins_at == 0 {
+        return Ok(None);
+    }
+    snapshot(folder, begins_at, begins_at)?
+        .with_context(|| no_snapshot_reaches(begins_at))
+        .map(Some)
 }
 
 pub(crate) fn no_snapshot_reaches(begins_at: u64) -> String {

@@ -21,7 +21,7 @@ use crate::arguments::Settings;
 use crate::commands::load_with_names;
 use crate::contact::AdminClient;
 use crate::data_folder::DataFolder;
-use crate::serve::start_flags;
+use crate::serve::start::start_flags;
 use crate::which_exchange::{Purpose, Role};
 
 /// A promoted standby writes a snapshot and starts from it, which takes longer with a large state.
@@ -230,6 +230,6 @@ fn text(value: &Value) -> &str {
     value.as_str().unwrap_or_default()
 }
 
-fn list(value: &Value) -> &[Value] {
+pub(crate) fn list(value: &Value) -> &[Value] {
     value.as_array().map_or(&[], Vec::as_slice)
 }

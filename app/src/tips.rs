@@ -5,9 +5,10 @@ use std::path::Path;
 
 use bot_runner::start_advice;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
-use cli_support::escape::escaped;
+use cli_support::escaped::escaped;
 use cli_support::text::command_line;
 use config::SETTINGS;
+use user_input::spelling;
 
 use crate::arguments::Settings;
 use crate::help;
@@ -36,7 +37,6 @@ const SYNONYMS: &[(&str, &str)] = &[
     ("logs", "requests"),
     ("balance", "state --account demo-a"),
     ("orders", "state --account demo-a"),
-    ("test", "certify --isolate"),
     ("test", "certify"),
     ("version", "--version"),
     ("cluster start", "cluster --demo"),
@@ -223,7 +223,7 @@ fn other_commands(
     for parent in below.iter().filter(|parent| parent.find_subcommand(word).is_some()) {
         lines.push(replaced(words, depth, 0, &[parent.get_name()]));
     }
-    let typos = |known: &&clap::Command| strsim::damerau_levenshtein(word, known.get_name());
+    let typos = |known: &&clap::Command| spelling::typos(word, known.get_name());
     below.retain(|known| {
         typos(known) <= TYPOS_MAX.min(word.len() / 3) || known.get_name().starts_with(word.as_str())
     });

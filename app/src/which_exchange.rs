@@ -87,7 +87,7 @@ fn fitting_here(mut here: Vec<Exchange>, purpose: Purpose) -> Vec<Exchange> {
     let newest_default = here.iter().find(|exchange| exchange.has_default_folder());
     match purpose {
         Purpose::Copy | Purpose::Repair => {
-            // Scripts that were written for 0.6 mean the default folder. One that has run since could be meant too.
+            // A backup of another exchange could go unnoticed, so one that has run since does not replace the default.
             let Some(default) = newest_default else {
                 let prefers_running = purpose == Purpose::Copy && !running.is_empty();
                 return if prefers_running || stopped.is_empty() { running } else { stopped };
@@ -98,13 +98,7 @@ fn fitting_here(mut here: Vec<Exchange>, purpose: Purpose) -> Vec<Exchange> {
                 !default.is_running && !other.has_default_folder() && is_later && may_be_meant
             };
             let rivals = here.iter().filter(is_rival);
-            let mut fitting = Vec::from_iter([default].into_iter().chain(rivals).cloned());
-            // As in 0.7, a demo with its data outside the working folder does not compete with the default folder.
-            if fitting[1..].iter().all(|other| other.is_demo() && other.folder.is_absolute()) {
-                announce(&fitting, purpose);
-                fitting.truncate(1);
-            }
-            fitting
+            Vec::from_iter([default].into_iter().chain(rivals).cloned())
         }
         _ if !running.is_empty() => fitting_running(running, purpose),
         _ => {
@@ -124,7 +118,7 @@ fn fitting_running(running: Vec<Exchange>, purpose: Purpose) -> Vec<Exchange> {
         |exchange: &Exchange| exchange.folder == Path::new(DEFAULT_CLUSTER_FOLDER);
     fitting
         .sort_by_key(|exchange| (!exchange.has_default_folder(), !is_in_cluster_folder(exchange)));
-    // Among demos, the default folder is the working folder's exchange, as it was in 0.6.
+    // Among demos, the default folder is the working folder's exchange.
     let is_default = fitting[0].has_default_folder() || is_in_cluster_folder(&fitting[0]);
     if is_default && fitting.iter().all(Exchange::is_demo) {
         announce(&fitting, purpose);

@@ -1,6 +1,6 @@
 """A moving-average crossover with a stop loss. It is an ordinary ccxt bot, which sleeps until the next hour.
 
-outcry backtest BTCUSDT_1h.csv --from 2024-03-01 --skip-idle --isolate -- python3 crossover_bot.py
+outcry backtest BTCUSDT_1h.csv --from 2024-03-01 -- python3 crossover_bot.py
 """
 
 import os

@@ -1,7 +1,7 @@
 """An ordinary ccxt bot, which knows nothing about backtests: it reads URL and key from the environment, and sleeps.
 It bids below the market, and offers what it has bought at a higher price. The strategy is a placeholder.
 
-    outcry backtest BTCUSDT_1h.csv --from 2024-03-20T18:00 --skip-idle --isolate -- python3 limit_bot.py
+    outcry backtest BTCUSDT_1h.csv --from 2024-03-20T18:00 -- python3 limit_bot.py
 """
 
 import os

@@ -1,6 +1,6 @@
 """A pairs bot on ccxt. Each hour it is long the stock that has fallen behind the other, and short the other.
 
-outcry backtest generated --stocks --short-sales --skip-idle -- python3 pairs_bot.py
+outcry backtest generated --stocks --short-sales -- python3 pairs_bot.py
 """
 
 import os

@@ -41,13 +41,10 @@ pub(crate) enum PriceStage {
 }
 
 /// The newest version of the rules that this build implements: a new log begins with it.
-pub const RULES_VERSION: u32 = 21;
+pub const RULES_VERSION: u32 = 22;
 
 /// The oldest version of the rules that this build implements. Such logs continue unchanged.
 pub const RULES_VERSION_OLDEST: u32 = 2;
-
-/// From this version on, client order ids can stay reserved after their order closes (docs/internals/rules.md §14).
-pub(crate) const RULES_CLOSED_CLIENT_IDS: u32 = 3;
 
 /// From this version on, no trade has a notional of zero, orders by quote quantity respect lot sizes, and a
 /// test order is only checked against the instrument (docs/internals/rules.md §15).
@@ -268,7 +265,9 @@ impl Engine {
     #[inline(never)]
     fn apply_other(&mut self, at: SequenceAndStamp, command: &Command, out: &mut EventBuffer) {
         // Not in `apply`, where a fourth case costs every spot command four instructions.
-        if let Command::NewContractOrder(new) = command {
+        if let Command::NewContractOrder(new) = command
+            && self.check_rules(command).is_ok()
+        {
             return self.apply_contract_order(at, new, out);
         }
         let header = CommandHeader {
@@ -279,7 +278,15 @@ impl Engine {
             is_logon: is_logon(command),
             account: command.authorized_by(),
         };
-        self.execute(at, header, out, |engine, out| engine.route(command, out));
+        self.execute(at, header, out, |engine, out| {
+            engine.check_rules(command)?;
+            engine.route(command, out)
+        });
+    }
+
+    #[inline(always)]
+    fn check_rules(&self, command: &Command) -> CheckResult {
+        require(self.rules >= command.first_rules(), RejectReason::UnknownRules)
     }
 
     /// Runs the steps that all commands share around the command's own logic.
@@ -440,29 +447,11 @@ impl Engine {
             Command::EndTradingDay(end) => self.end_trading_day(end, out),
             Command::SetPhase(set) => self.set_phase(set, out),
             Command::LiftHalt(lift) => self.lift_halt(lift, out),
-            Command::SetLastClose(_) | Command::ModifyOrderWithDetails(_)
-                if self.rules < rules::RULES_STOCK_OPERATIONS =>
-            {
-                Err(RejectReason::UnknownRules)
-            }
             Command::SetLastClose(set) => self.set_last_close(set, out),
             Command::ModifyOrderWithDetails(modify) => self.modify_order_with_details(modify, out),
-            Command::NewOrderWithDetails(_) | Command::CancelReplaceWithDetails(_)
-                if self.rules < rules::RULES_TRADING_DAYS =>
-            {
-                Err(RejectReason::UnknownRules)
-            }
             Command::NewOrderWithDetails(new) => self.new_order_with_details(new, out),
             Command::CancelReplaceWithDetails(replace) => {
                 self.cancel_replace(&replace.plain, Some(&replace.details), out)
-            }
-            Command::SetMarginRates(_)
-            | Command::SetLendingTerms(_)
-            | Command::RecallShares(_)
-            | Command::SetLoan(_)
-                if self.rules < rules::RULES_SHORT_SALES =>
-            {
-                Err(RejectReason::UnknownRules)
             }
             Command::SetMarginRates(set) => self.set_margin_rates(set, out),
             Command::SetLendingTerms(set) => self.set_lending_terms(set, out),
@@ -506,17 +495,6 @@ impl Engine {
             Command::CancelAllAlgoOrders(cancel) => self.cancel_all_algo_orders(cancel, out),
             Command::SetCountdown(set) => self.set_countdown(set, out),
             Command::SetPosition(set) => self.set_position(set, out),
-            Command::ContractOrderWithOptions(_)
-            | Command::AlgoOrderWithOptions(_)
-            | Command::ModificationWithOptions(_)
-            | Command::RestoreOrder(_)
-            | Command::DeleveragePosition(_)
-            | Command::RestorePosition(_)
-            | Command::SkipOrderIds(_)
-                if !self.is_strict() =>
-            {
-                Err(RejectReason::UnknownRules)
-            }
             Command::ContractOrderWithOptions(new) => {
                 self.new_contract_order(&new.plain, new.options, new.is_restored, out)
             }
@@ -528,6 +506,7 @@ impl Engine {
             Command::SkipOrderIds(skip) => self.skip_order_ids(skip.next, out),
             Command::Fence(fence) => self.fence(fence, out),
             Command::Promote(promote) => self.promote(promote, out),
+            Command::SkipAllIds(skip) => self.skip_ids_in_epoch(skip, out),
             Command::SkipCommand(_) => Ok(()),
             Command::SkippedCommand(_) => Err(RejectReason::Skipped),
             Command::MoveClock(moved) => {
@@ -691,6 +670,10 @@ impl Engine {
 
     pub fn instrument_named(&self, symbol: &Symbol) -> Option<InstrumentId> {
         self.venue.instrument_named(symbol)
+    }
+
+    pub fn instrument_count(&self) -> usize {
+        self.venue.markets.len()
     }
 
     pub fn asset_named(&self, name: &AssetName) -> Option<AssetId> {

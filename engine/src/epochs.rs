@@ -1,7 +1,10 @@
 //! Fencing and promotion (docs/internals/rules-venue.md §34).
 
 use protocol::RejectReason;
-use protocol::epoch::{Epochs, Fence, Fenced, PROMOTIONS_MAX, Promote, Promoted, PromotionCause};
+use protocol::command::SkipAllIds;
+use protocol::epoch::{
+    Epochs, Fence, Fenced, PROMOTIONS_MAX, Promote, Promoted, PromotionCause, id_gap_in,
+};
 use protocol::event::RulesSet;
 use protocol::rules::RULES_EPOCHS;
 
@@ -19,7 +22,6 @@ impl Engine {
     }
 
     pub(crate) fn fence(&mut self, fence: &Fence, out: &mut EventBuffer) -> CheckResult {
-        require(self.rules >= RULES_EPOCHS, RejectReason::UnknownRules)?;
         require(fence.epoch == self.epochs.current(), RejectReason::InvalidDefinition)?;
         require(!self.is_fenced(), RejectReason::NoChange)?;
         let fenced = Fenced { sequence: self.sequence, successor: fence.successor };
@@ -52,14 +54,36 @@ impl Engine {
             complete_until: promote.complete_until,
             id_gap: promote.id_gap(),
         };
-        self.skip_all_ids(promoted.id_gap);
         self.epochs.fence = None;
+        self.add_promotion(promoted, out);
+        Ok(())
+    }
+
+    /// The epoch stays, so that a standby which was promoted meanwhile still replaces this log.
+    pub(crate) fn skip_ids_in_epoch(
+        &mut self,
+        skip: &SkipAllIds,
+        out: &mut EventBuffer,
+    ) -> CheckResult {
+        require(self.epochs.fence.is_none(), RejectReason::Fenced)?;
+        let epoch = self.epochs.current();
+        let promoted = Promoted {
+            sequence: self.sequence,
+            epoch,
+            complete_until: skip.complete_until,
+            id_gap: id_gap_in(epoch),
+        };
+        self.add_promotion(promoted, out);
+        Ok(())
+    }
+
+    fn add_promotion(&mut self, promoted: Promoted, out: &mut EventBuffer) {
+        self.skip_all_ids(promoted.id_gap);
         if self.epochs.promotions.len() == PROMOTIONS_MAX {
             self.epochs.promotions.remove(0);
         }
         self.epochs.promotions.push(promoted);
         out.emit(promoted);
-        Ok(())
     }
 
     fn skip_all_ids(&mut self, gap: u64) {

@@ -4,7 +4,7 @@ use crate::engine::{CheckResult, Engine, require};
 use crate::event_buffer::EventBuffer;
 use crate::fix_connections::{FixConnectionState, FixConnections, FixLogonState, key_of};
 use protocol::fix_session::*;
-use protocol::rules::{RULES_FIX, RULES_TRADING_DAYS};
+use protocol::rules::RULES_FIX;
 use protocol::*;
 
 impl Engine {
@@ -23,7 +23,6 @@ impl Engine {
         logon: &TimedFixLogon,
         out: &mut EventBuffer,
     ) -> CheckResult {
-        require(self.rules >= RULES_TRADING_DAYS, RejectReason::UnknownRules)?;
         let FixSessionUpdate { account, comp_id, .. } = logon.plain.update;
         let newest = self.fix_connections.logons.get(&(account, comp_id));
         require(newest.is_none_or(|newest| newest.sent <= logon.sent), RejectReason::NotLoggedOn)?;
@@ -33,7 +32,6 @@ impl Engine {
     }
 
     fn change_fix_connection(&mut self, command: &UpdateFixSession) -> CheckResult {
-        require(self.rules >= RULES_FIX, RejectReason::UnknownRules)?;
         let FixSessionUpdate { account, comp_id, action, .. } = command.update;
         let key @ (node, slot, connection) = key_of(&command.envelope);
         if matches!(action, FixSessionAction::Logon | FixSessionAction::LogonWithReset) {

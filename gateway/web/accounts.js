@@ -1,6 +1,5 @@
 // The account selectors, and the balances of the selected account.
 import { $, draw, emit, exact, fill, h, on, set, throttle } from './base.js';
-import { acknowledged } from './orders.js';
 import { accountCall, admin, switchAccount } from './net.js';
 import { S, instrument } from './state.js';
 
@@ -15,10 +14,7 @@ let isLoaded = false;
 
 const selectors = [...document.querySelectorAll('.account')].map((box) => {
   const select = h('select', { 'aria-label': 'Account', hidden: true });
-  select.addEventListener('change', () => {
-    acknowledged.ids.length = 0;
-    void switchAccount(select.value);
-  });
+  select.addEventListener('change', () => switchAccount(select.value));
   select.addEventListener('focus', loadAccounts);
   box.append(select);
   return select;

@@ -50,13 +50,9 @@ const SVG = 'http://www.w3.org/2000/svg';
  */
 export function svgImage(box, name, ...paths) {
   const svg = document.createElementNS(SVG, 'svg');
-  for (const [key, value] of [
-    ['viewBox', box],
-    ['class', name],
-    ['aria-hidden', 'true'],
-  ]) {
-    svg.setAttribute(/** @type {string} */ (key), /** @type {string} */ (value));
-  }
+  svg.setAttribute('viewBox', box);
+  svg.setAttribute('class', name);
+  svg.setAttribute('aria-hidden', 'true');
   for (const [kind, outline] of paths) {
     const path = document.createElementNS(SVG, 'path');
     path.setAttribute('class', kind);
@@ -88,6 +84,15 @@ export function setAttr(element, name, value) {
   if (element.getAttribute(name) !== String(value)) element.setAttribute(name, String(value));
 }
 
+/** Shows the parts of an exchange's text that stand between backticks as code. @param {string} text */
+export const withCode = (text) => text.split(/`([^`]*)`/).map((part, index) => (index % 2 ? h('code', {}, part) : part));
+
+/** @param {string} text */
+export const sentence = (text) => text.charAt(0).toUpperCase() + text.slice(1).replace(/\.$/, '') + '.';
+
+/** @param {number} ms */
+export const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
+
 // ---- Numbers. Prices and amounts are strings: they are truncated, never rounded.
 
 /**
@@ -110,6 +115,25 @@ export function exact(number, places = 0) {
   return isDecimal(number) ? grouped(number, Math.max(places, placesOf(number))) : number;
 }
 
+/** The number of characters that fit into a column of the order book. */
+const COLUMN_LENGTH = 9;
+const MILLIONS = ['M', 'B', 'T'];
+
+/**
+ * Like `exact`, for a narrow column: it drops decimal places, and writes "1,234,567,890" as "1.234 B".
+ * @param {string} number
+ * @param {number} places
+ * @param {number} length the number of characters that fit
+ */
+export function fitted(number, places, length = COLUMN_LENGTH) {
+  const [first = '', ...groups] = grouped(number).split(',');
+  const unit = MILLIONS[groups.length - 2];
+  if (unit) return `${first}.${groups[0]?.slice(0, 4 - first.length)} ${unit}`;
+  const whole = exact(number, places);
+  if (whole.length <= length || Number(number) < 0.001) return whole;
+  return grouped(number, Math.max(0, length - grouped(number).length - 1));
+}
+
 /** @param {string} text */
 export const isDecimal = (text) => /^\d+(\.\d+)?$/.test(text);
 
@@ -130,6 +154,12 @@ export const trimmed = (number) => (number.includes('.') ? number.replace(/\.?0+
 export function signed(value, places) {
   const text = grouped(Math.abs(value).toFixed(places), places);
   return (Number(value.toFixed(places)) === 0 ? '' : value > 0 ? '+' : '\u2212') + text;
+}
+
+/** The total quantity from the best price up to each level of a book. @param {Level[]} levels best first */
+export function accumulate(levels) {
+  let total = 0;
+  return levels.map(([price, quantity]) => ({ price: Number(price), total: (total += Number(quantity)) }));
 }
 
 /**
@@ -174,15 +204,37 @@ export function throttle(panel, pause) {
   };
 }
 
+/**
+ * Returns a function that runs `load` if `isWanted`, one run at a time. A call during a run causes one more.
+ * @param {() => unknown} isWanted
+ * @param {() => Promise<void>} load
+ */
+export function oneAtATime(isWanted, load) {
+  let isLoading = false;
+  let isStale = false;
+  return async () => {
+    isStale = true;
+    if (isLoading) return;
+    isLoading = true;
+    while (isStale && isWanted()) {
+      isStale = false;
+      await load();
+    }
+    isLoading = false;
+  };
+}
+
 /** @type {Record<string, ((payload: any) => void)[]>} */
 const listeners = {};
 
 /**
  * @template {keyof Events} K
- * @param {K} what
+ * @param {K | K[]} what one event or several
  * @param {(payload: Events[K]) => void} listener
  */
-export const on = (what, listener) => void (listeners[what] ??= []).push(listener);
+export function on(what, listener) {
+  for (const event of Array.isArray(what) ? what : [what]) (listeners[event] ??= []).push(listener);
+}
 
 /**
  * @template {keyof Events} K
@@ -306,6 +358,19 @@ export async function copy(button, text) {
   }
   set(button, label);
   setTimeout(() => set(button, before), 1200);
+}
+
+/**
+ * Runs an operator's action, and shows its error, if any.
+ * @param {Element} errorText
+ * @param {() => Promise<unknown>} action
+ * @param {HTMLButtonElement[]} [buttons] they are disabled meanwhile
+ */
+export async function attempt(errorText, action, buttons = []) {
+  set(errorText, '');
+  for (const button of buttons) button.disabled = true;
+  await action().catch((error) => set(errorText, error.message));
+  for (const button of buttons) button.disabled = false;
 }
 
 /** Parses JSON. An integer that a number would round, such as a large order id, becomes text. @param {string} text */

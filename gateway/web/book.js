@@ -1,5 +1,5 @@
 // The order book panel. It has a fixed set of rows, and updates change only their text.
-import { $, draw, emit, exact, fill, grouped, h, on, set, setAttr, size } from './base.js';
+import { $, accumulate, draw, emit, exact, fill, fitted, grouped, h, on, set, setAttr, size } from './base.js';
 import { choose } from './market.js';
 import { open } from './orders.js';
 import { get } from './net.js';
@@ -37,12 +37,6 @@ function build() {
   fill($('book'), ...rows(lines.asks).reverse(), middle, ...rows(lines.bids));
 }
 
-/** The cumulative quantity at each level. @param {Level[]} levels */
-function totals(levels) {
-  let sum = 0;
-  return levels.map(([, quantity]) => (sum += Number(quantity)));
-}
-
 function drawBook() {
   build();
   const { price, quantity } = instrument();
@@ -53,19 +47,19 @@ function drawBook() {
       .filter((it) => it.symbol === S.symbol && it.isWorking)
       .map((it) => Number(it.price)),
   );
-  const sums = { asks: totals(asks.slice(0, count)), bids: totals(bids.slice(0, count)) };
-  const most = Math.max(sums.asks.at(-1) ?? 0, sums.bids.at(-1) ?? 0) || 1;
+  const sums = { asks: accumulate(asks.slice(0, count)), bids: accumulate(bids.slice(0, count)) };
+  const most = Math.max(sums.asks.at(-1)?.total ?? 0, sums.bids.at(-1)?.total ?? 0) || 1;
   for (const [side, levels] of /** @type {['asks' | 'bids', Level[]][]} */ ([
     ['asks', asks],
     ['bids', bids],
   ])) {
     lines[side].forEach((it, index) => {
       const level = levels[index];
-      const total = sums[side][index] ?? 0;
+      const total = sums[side][index]?.total ?? 0;
       it.price = level?.[0] ?? '';
       set(it.cells[0], level ? exact(level[0], price) : '');
-      set(it.cells[1], level ? exact(level[1], quantity) : '');
-      set(it.cells[2], level ? grouped(total.toFixed(Math.min(quantity, 3)), Math.min(quantity, 3)) : '');
+      set(it.cells[1], level ? fitted(level[1], quantity) : '');
+      set(it.cells[2], level ? fitted(total.toFixed(Math.min(quantity, 3)), Math.min(quantity, 3)) : '');
       it.bar.style.transform = `scaleX(${level ? (total / most).toFixed(3) : 0})`;
       setAttr(it.row, 'data-own', Boolean(level) && own.has(Number(level?.[0])));
     });
@@ -106,10 +100,5 @@ async function describe() {
   isDefault = false;
 }
 
-for (const event of /** @type {const} */ (['symbol', 'state'])) {
-  on(event, () => describe().catch(() => (described = '')));
-}
-on('symbol', () => draw(drawBook));
-on('last', () => draw(drawBook));
-on('orders', () => draw(drawBook));
-on('size', () => draw(drawBook));
+on(['symbol', 'state'], () => describe().catch(() => (described = '')));
+on(['symbol', 'last', 'orders', 'size'], () => draw(drawBook));

@@ -124,7 +124,7 @@ function tag({ context, right }, at, price) {
   context.roundRect(right + 2, at - 9, AXIS.right - 4, 18, 3);
   context.fill();
   context.fillStyle = color('bg');
-  context.fillText(priceText(price), right + 8, at + 0.5);
+  context.fillText(priceText(price), right + 8, at + 0.5, AXIS.right - 12);
 }
 
 /** A grid step of 1, 2 or 5 times a power of ten that gives about five lines. @param {number} span */
@@ -141,7 +141,7 @@ function drawPrices(plot, last) {
   const label = (/** @type {number} */ price) => {
     if (taken.some((it) => Math.abs(it - y(price)) < 16)) return;
     taken.push(y(price));
-    context.fillText(priceText(price), right + 8, y(price));
+    context.fillText(priceText(price), right + 8, y(price), AXIS.right - 12);
   };
   const grid = gridOf(high - low);
   const first = Math.ceil(low / grid);
@@ -370,9 +370,5 @@ export function openChart() {
   });
 }
 
-const soon = throttle(drawChart, 100);
-on('chart', soon);
-on('orders', soon);
-on('margin', soon);
-on('last', () => draw(drawChart));
-on('size', () => draw(drawChart));
+on(['chart', 'orders', 'margin'], throttle(drawChart, 100));
+on(['last', 'size'], () => draw(drawChart));

@@ -33,7 +33,7 @@ async function ccxtLines() {
 export function clients() {
   const lines = h('pre', { tabindex: 0, role: 'region', 'aria-label': 'Code for your client' });
   /** @type {Record<string, string>} */
-  const snippets = { [ANY_BOT]: execLines(), ccxt: '# See `outcry docs start/clients`.', curl: '' };
+  const snippets = { [ANY_BOT]: execLines(), ccxt: '# See: outcry docs start/clients', curl: '' };
   let chosen = ANY_BOT;
   const choose = (/** @type {string} */ name) => {
     chosen = name;
@@ -47,16 +47,12 @@ export function clients() {
   const take = h('button', { type: 'button', class: 'small' }, 'Copy');
   take.addEventListener('click', () => void copy(take, lines.textContent ?? ''));
   choose(ANY_BOT);
-  const addFolder = (/** @type {{ demoFolder?: string }} */ { demoFolder }) => {
-    snippets[ANY_BOT] = execLines(demoFolder);
+  const replace = (/** @type {string} */ name, /** @type {string} */ snippet) => {
+    snippets[name] = snippet;
     choose(chosen);
   };
-  const addRecipe = (/** @type {string} */ recipe) => {
-    snippets.ccxt = recipe;
-    choose(chosen);
-  };
-  ccxtLines().then(addRecipe, () => {});
+  ccxtLines().then((recipe) => replace('ccxt', recipe), () => {});
   // Without a response, the command with --url stays, and that works too.
-  if (S.isOperator) admin('state').then(addFolder, () => {});
+  if (S.isOperator) admin('state').then(({ demoFolder }) => replace(ANY_BOT, execLines(demoFolder)), () => {});
   return [h('div', { class: 'choice' }, ...buttons, h('span', { class: 'grow' }), take), lines];
 }

@@ -1,6 +1,7 @@
 // The cluster view: node roles, leader history and executed commands over time.
 import {
   $,
+  attempt,
   clock,
   color,
   draw,
@@ -17,6 +18,7 @@ import {
 import { count, missing } from './market.js';
 import { acknowledged } from './orders.js';
 import { addressOf, admin } from './net.js';
+import { states } from './nodes.js';
 import { drawStandbys, standbySection } from './standby.js';
 import { S, now } from './state.js';
 
@@ -36,6 +38,15 @@ const nodes = () => S.state?.nodes ?? [];
 const leader = () => nodes().find((it) => it.role === 'leader');
 const follower = () => nodes().find((it) => it.role === 'follower');
 
+/** The status of the node that remembers the most: one that has restarted knows nothing from before. */
+function longestMemory() {
+  const since = (/** @type {State} */ { changes }) => changes?.[0]?.time ?? Number.MAX_VALUE;
+  const current = states().filter(({ staleness }) => !staleness);
+  return current.sort((one, other) => since(one) - since(other))[0] ?? S.state;
+}
+
+const history = () => longestMemory()?.changes ?? [];
+
 /** Transfers leadership to a follower. */
 async function transferLeadership() {
   const [from, to] = [leader(), follower()];
@@ -50,22 +61,13 @@ async function kill() {
   await admin('cluster/kill', { method: 'POST', body: { node: victim.node }, base: addressOf(other.node) });
 }
 
-/**
- * A button that runs an action and shows its error, if any.
- * @param {string} text
- * @param {HTMLElement} errorText
- * @param {() => Promise<void>} action
- */
-function button(text, errorText, action) {
-  const run = async () => {
-    set(errorText, '');
-    await action().catch((error) => set(errorText, error.message));
-  };
-  return h('button', { class: 'small', onclick: run }, text);
-}
+const errorText = h('span', { class: 'warn', role: 'status' });
 
-/** A button for an irreversible action: it needs a second press. @param {string} text @param {HTMLElement} errorText @param {() => Promise<void>} action */
-function confirmButton(text, errorText, action) {
+/** @param {string} text @param {() => Promise<void>} action */
+const button = (text, action) => h('button', { class: 'small', onclick: () => attempt(errorText, action) }, text);
+
+/** A button for an irreversible action: it needs a second press. @param {string} text @param {() => Promise<void>} action */
+function confirmButton(text, action) {
   let timer = 0;
   const disarm = () => {
     clearTimeout(timer);
@@ -73,7 +75,7 @@ function confirmButton(text, errorText, action) {
     it.classList.remove('armed');
     set(it, text);
   };
-  const it = button(text, errorText, async () => {
+  const it = button(text, async () => {
     if (timer) {
       disarm();
       return action();
@@ -86,14 +88,13 @@ function confirmButton(text, errorText, action) {
   return it;
 }
 
-const errorText = h('span', { class: 'warn', role: 'status' });
 const view = {
   actions: h(
     'div',
     { class: 'actions' },
     errorText,
-    button('Transfer leader', errorText, transferLeadership),
-    confirmButton('Kill the leader', errorText, kill),
+    button('Transfer leader', transferLeadership),
+    confirmButton('Kill the leader', kill),
   ),
   nodes: h('div', { class: 'nodes' }),
   log: h('ol', { class: 'log num' }),
@@ -159,9 +160,9 @@ function describeChange(it, before) {
   return was ? `Node ${it.node} is back` : '';
 }
 
-function drawLog() {
+function drawSum() {
   const voters = nodes().length;
-  const trades = `${grouped(count())} trades seen, ${missing()} missing`;
+  const trades = `${plural(count(), 'trade')} seen, ${missing()} missing`;
   const orders = acknowledged.asked
     ? `; ${plural(acknowledged.asked, 'acknowledged order')}, ${acknowledged.lost} lost`
     : '';
@@ -169,7 +170,10 @@ function drawLog() {
     view.sum,
     voters ? `${voters} nodes, quorum ${Math.floor(voters / 2) + 1}; ${trades}${orders}` : trades,
   );
-  const changes = S.state?.changes ?? [];
+}
+
+function drawLog() {
+  const changes = history();
   const lines = changes.map((it, index) => ({ it, text: describeChange(it, changes.slice(0, index)) }));
   const recent = lines
     .filter((line) => line.text)
@@ -192,7 +196,7 @@ function drawLanes() {
   const [left, each] = [72, 26];
   const end = now();
   const x = (/** @type {number} */ time) => left + Math.max(0, 1 - (end - time) / SPAN_MS) * (width - left);
-  const changes = S.state.changes ?? [];
+  const changes = history();
   const all = nodes();
   all.forEach(({ node }, row) => {
     const y = row * each + each / 2;
@@ -226,7 +230,7 @@ function drawLanes() {
  * @param {{ x: (time: number) => number, top: number, left: number, width: number, height: number }} place
  */
 function drawCounts(context, { x, top, left, width, height }) {
-  const { executed = [], E: end = 0 } = S.state ?? {};
+  const { executed = [], E: end = 0 } = longestMemory() ?? {};
   context.fillStyle = color('ink2');
   context.fillText('Commands', 0, top + height / 2);
   // On a narrow canvas, several buckets are merged into one bar.
@@ -246,6 +250,8 @@ function drawCounts(context, { x, top, left, width, height }) {
 }
 
 function drawCluster() {
+  drawSum();
+  if (S.isFrozen) return;
   drawNodes();
   drawStandbys();
   drawLog();
@@ -267,6 +273,4 @@ export function openCluster() {
   setInterval(() => S.isLive && draw(drawCluster), REDRAW_MS);
 }
 
-on('state', () => draw(drawCluster));
-on('who', () => draw(drawCluster));
-on('size', () => draw(drawCluster));
+on(['state', 'who', 'size'], () => draw(drawCluster));

@@ -1,6 +1,7 @@
 // The Faults view: the fault rules, their recent hits, and the form that adds a rule.
-import { $, arrange, clock, draw, emit, fill, grouped, h, on, plural, set, setAttr } from './base.js';
-import { hitDetails, recentHits, removeRules, rules } from './faults.js';
+import { $, arrange, attempt, clock, draw, emit, fill, grouped, h, on, plural, set, setAttr } from './base.js';
+import { activeCount, hitDetails, recentHits, removeRules, rules } from './faults.js';
+import { coverage, nodesText } from './nodes.js';
 import { BLANK, find } from './orders.js';
 import { ruleForm } from './rule-form.js';
 import { S } from './state.js';
@@ -33,19 +34,15 @@ export function openFaults() {
 }
 
 /** @param {string} [name] */
-async function remove(name) {
-  set(errorText, '');
-  await removeRules(name).catch((error) => set(errorText, error.message));
-}
+const remove = (name) => attempt(errorText, () => removeRules(name));
 
 function drawFaults() {
   if (!S.state) return;
-  const { faults, node } = S.state;
-  const scope = node ? `; these are the rules of node ${node}` : '';
-  set(about, 'injected into the requests and streams of bots; this page is exempt' + scope);
+  const { faults } = S.state;
+  set(about, 'injected into the requests and streams of bots; this page is exempt' + coverage());
   content.hidden = !faults || !S.isOperator;
   unavailable.hidden = !content.hidden;
-  if (content.hidden) return drawUnavailable(faults?.active);
+  if (content.hidden) return drawUnavailable(faults && activeCount());
   drawRules();
   hitRows = new Map(recentHits.map((it) => [it, hitRows.get(it) ?? hitRow(it)]));
   arrange(hitList, [...hitRows.values()]);
@@ -92,10 +89,11 @@ function ruleRow(name) {
   return { row, state, counts, summary };
 }
 
-/** @param {RuleRow} it @param {Rule} rule */
-function write(it, { ended, hit, matched, summary }) {
+/** @param {RuleRow} it @param {ClusterRule} rule */
+function write(it, { ended, hit, matched, summary, nodes }) {
   setAttr(it.state, 'data-state', ended ? 'starting' : 'warn');
-  set(it.state.lastChild, ended ? 'Ended' : 'Active');
+  const where = S.state?.nodes ? ` on ${nodesText(nodes)}` : '';
+  set(it.state.lastChild, ended ? 'Ended' : 'Active' + where);
   set(it.counts, `${plural(hit, 'hit')}, ${grouped(matched)} matched`);
   set(it.summary, summary);
   return it;
@@ -103,8 +101,8 @@ function write(it, { ended, hit, matched, summary }) {
 
 /** @param {Hit} hit */
 function hitRow(hit) {
-  const { account, lane, symbol = '', clientOrderId = '', orderId: id } = hit;
-  const request = [account, lane && `lane ${lane}`, symbol, clientOrderId].filter(Boolean).join(', ');
+  const { node, account, lane, symbol = '', clientOrderId = '', orderId: id } = hit;
+  const request = [node && `node ${node}`, account, lane && `lane ${lane}`, symbol, clientOrderId].filter(Boolean).join(', ');
   const order = id && { ...BLANK, key: String(id), id, symbol, name: clientOrderId };
   const show = () => order && emit('chosen', find(order.id) ?? order);
   return h(
@@ -116,5 +114,4 @@ function hitRow(hit) {
   );
 }
 
-for (const event of /** @type {const} */ (['state', 'who', 'rules', 'hits']))
-  on(event, () => draw(drawFaults));
+on(['state', 'who', 'rules', 'hits'], () => draw(drawFaults));

@@ -1,4 +1,4 @@
-// Explains a rejection by a filter: which value was sent, and which tick, step or limit it broke.
+// The figures of a rejection by a filter: the value that was sent, and the tick, step or limit that it broke.
 import { isDecimal, trimmed } from './base.js';
 import { call } from './net.js';
 import { S, filtersOf, instrument } from './state.js';
@@ -27,7 +27,7 @@ const loading = new Map();
 export async function reloadFilters(refusal) {
   const { symbol = '' } = refusal.asked;
   const known = S.instruments.get(symbol);
-  if (!known || !filterOf(refusal)) return;
+  if (!known || refusal.isFutures || !filterOf(refusal)) return;
   const load = async () => {
     const response = await call('exchangeInfo', { symbol }).catch(() => null);
     if (response) Object.assign(known, filtersOf(response.result.symbols[0].filters));
@@ -38,15 +38,14 @@ export async function reloadFilters(refusal) {
 }
 
 /**
- * For example "PRICE_FILTER: price 90.001 is not a multiple of the tick 0.01". It is empty for other
+ * For example "price 90.001, tick 0.01". It is empty for other
  * rejections, and if the values pass the symbol's current filter.
  * @param {Refusal} refusal
  */
-export function brokenFilter(refusal) {
+export function filterFigures(refusal) {
   const type = filterOf(refusal);
   const filter = instrument(refusal.asked.symbol ?? '').filters[type];
-  const problem = filter && problemOf(type, filter, refusal.asked);
-  return problem ? `${type}: ${problem}` : '';
+  return (filter && !refusal.isFutures && problemOf(type, filter, refusal.asked)) || '';
 }
 
 /** @param {string} type @param {any} filter @param {Record<string, string>} asked */
@@ -77,14 +76,12 @@ function problemOf(type, filter, asked) {
 /** A value or a limit of 0 is not checked. @param {string} name @param {bigint} value @param {Limits} limits */
 function violation(name, value, [min, max = '0', step = '0', stepName]) {
   if (!value) return '';
-  const subject = `${name} ${decimal(value)} is`;
+  const subject = `${name} ${decimal(value)}`;
   const grid = units(step) ? `${stepName} ${trimmed(step)}` : '';
   const isOffGrid = grid && value % units(step) > 0n;
-  if (value < units(min)) {
-    return `${subject} below the minimum ${trimmed(min)}${isOffGrid ? ` (${grid})` : ''}`;
-  }
-  if (units(max) && value > units(max)) return `${subject} above the maximum ${trimmed(max)}`;
-  return isOffGrid ? `${subject} not a multiple of the ${grid}` : '';
+  if (value < units(min)) return `${subject}, minimum ${trimmed(min)}${isOffGrid ? `, ${grid}` : ''}`;
+  if (units(max) && value > units(max)) return `${subject}, maximum ${trimmed(max)}`;
+  return isOffGrid ? `${subject}, ${grid}` : '';
 }
 
 /** Parses an amount into units of 10^-8; 0 if it is none. @param {string} [text] */

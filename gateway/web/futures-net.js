@@ -1,7 +1,7 @@
 // The connection to the futures API. The other panels use spot's requests and events with a contract's stored
 // symbol, and this module translates them.
 import { emit, on, parseJson } from './base.js';
-import { ApiError, call, get, socket } from './net.js';
+import { PendingRequests, call, get, notConnected, socket } from './net.js';
 import { S, now } from './state.js';
 
 /** A listen key lives for an hour. */
@@ -87,28 +87,16 @@ let session;
 function openSession(owner) {
   const api = socket('/ws-fapi/v1?returnRateLimits=false');
   const sockets = [api];
-  /** @type {Map<number, (response: any) => void>} */
-  const waiting = new Map();
-  let [requests, keepAlive, isOpen] = [0, 0, false];
-  const closed = new ApiError('the connection closed', 0);
+  const requests = new PendingRequests();
+  let [keepAlive, isOpen] = [0, false];
   /** @type {Send} */
-  const send = (method, params = {}) =>
-    new Promise((resolve, reject) => {
-      if (api.readyState !== WebSocket.OPEN) return reject(closed);
-      const began = performance.now();
-      waiting.set(++requests, ({ result, error, status }) => {
-        if (error) reject(new ApiError(error.msg, error.code, status));
-        else resolve({ result, took: performance.now() - began });
-      });
-      api.send(JSON.stringify({ id: requests, method, params }));
-    });
+  const send = (method, params) => requests.send(api, method, params);
   const end = () => {
     isOpen = false;
     if (session?.end === end) session = undefined;
     clearInterval(keepAlive);
     sockets.forEach(close);
-    for (const response of waiting.values()) response({ error: { msg: closed.message, code: 0 } });
-    waiting.clear();
+    requests.failAll();
   };
   // Events may have been missed, so the panels load the account again.
   const lose = () => {
@@ -121,15 +109,11 @@ function openSession(owner) {
     new Promise((resolve, reject) => {
       it.onopen = resolve;
       it.onclose = () => {
-        reject(closed);
+        reject(notConnected());
         lose();
       };
     });
-  api.onmessage = (message) => {
-    const response = parseJson(message.data);
-    waiting.get(response.id)?.(response);
-    waiting.delete(response.id);
-  };
+  api.onmessage = (message) => requests.handleResponse(parseJson(message.data));
   const logOn = async () => {
     const login = { token: S.token, account: S.account };
     await opened(api);
@@ -157,8 +141,10 @@ export async function futuresCall(method, params = {}) {
   const owner = `${S.base} ${S.account}`;
   if (session?.owner !== owner) session?.end();
   session ??= openSession(owner);
-  const send = await session.ready;
-  return send(method, { ...params, recvWindow: WINDOW_MS, timestamp: Math.round(now()) });
+  // The window of an order begins when the user sends it, however long the logon takes.
+  const timestamp = Math.round(now());
+  const send = await session.ready.catch(() => Promise.reject(notConnected()));
+  return send(method, { recvWindow: WINDOW_MS, ...params, timestamp });
 }
 
 on('live', (is) => is || session?.end());
@@ -176,9 +162,6 @@ function typeOf({ type, timeInForce, reduceOnly, clientOrderId }) {
   return { type: type === 'LIMIT' && reduceOnly ? 'Reduce-only limit' : type, timeInForce };
 }
 
-/** The futures API does not say why an order expired. */
-const EXPIRY_REASON = 'select it to see why';
-
 /** @param {any} order */
 const spotOrder = (order) => ({
   ...order,
@@ -187,33 +170,90 @@ const spotOrder = (order) => ({
   cummulativeQuoteQty: order.cumQuote,
   isWorking: true,
   orderListId: -1,
-  expiryReason: EXPIRY_REASON,
 });
+
+/** A conditional order waits outside of the book like a spot stop, and shares its ids with the orders. @param {any} algo */
+const spotStop = (algo) => ({
+  orderId: algo.algoId,
+  clientOrderId: algo.clientAlgoId,
+  symbol: stored(algo.symbol),
+  side: algo.side,
+  type: algo.orderType === 'TAKE_PROFIT' ? 'TAKE_PROFIT_LIMIT' : algo.orderType,
+  timeInForce: algo.timeInForce,
+  price: algo.price,
+  stopPrice: Number(algo.callbackRate) ? algo.activatePrice : algo.triggerPrice,
+  trailingDelta: Math.round(Number(algo.callbackRate) * 100) || '',
+  isWorking: false,
+  orderListId: -1,
+  origQty: algo.quantity,
+  executedQty: '0',
+  cummulativeQuoteQty: '0',
+  status: /^(TRIGGER|FINISHED)/.test(algo.algoStatus) ? 'TRIGGERED' : algo.algoStatus,
+  time: algo.createTime,
+  algo: {
+    isAlgo: true,
+    isOnMark: algo.workingType === 'MARK_PRICE',
+    closesPosition: algo.closePosition,
+    placedId: algo.actualOrderId,
+  },
+});
+
+/** The algo orders whose state is being loaded, and whether they have changed again meanwhile. @type {Map<number, boolean>} */
+const changing = new Map();
+
+/** Its event lacks some of its terms, so it is loaded, one request at a time. @param {number} algoId */
+async function loadAlgo(algoId) {
+  const isLoading = changing.has(algoId);
+  changing.set(algoId, true);
+  if (isLoading) return;
+  const { account } = S;
+  while (changing.get(algoId)) {
+    changing.set(algoId, false);
+    const response = await futuresCall('algoOrder.status', { algoId }).catch(() => null);
+    if (response && account === S.account) emit('algo', spotStop(response.result));
+  }
+  changing.delete(algoId);
+}
 
 /** @param {any} event */
 function handleUser(event) {
   emit('positions', null);
+  if (event.e === 'ALGO_UPDATE') void loadAlgo(event.o.aid);
   if (event.e !== 'ORDER_TRADE_UPDATE') return;
   const { o } = event;
   const { type, timeInForce } = typeOf({ type: o.o, timeInForce: o.f, reduceOnly: o.R, clientOrderId: o.c });
   const [s, Z] = [stored(o.s), String(o.ap * o.z)];
-  emit('user', { ...o, e: 'executionReport', s, o: type, f: timeInForce, P: '', Z, w: true, g: -1, eR: EXPIRY_REASON });
+  emit('user', { ...o, e: 'executionReport', s, o: type, f: timeInForce, P: '', Z, w: true, g: -1 });
 }
 
 /** Returns nothing for a request that is spot's alone. @param {string} method @param {Record<string, any>} params */
 export function callContract(method, params) {
   if (method === 'openOrders.status') return allOpenOrders();
+  if (method === 'algoOrder.cancel') return futuresCall(method, params);
+  if (method === 'algoOrder.status') return converted(futuresCall(method, params), spotStop);
   const contract = params.symbol && contractOf(params.symbol);
   if (!contract) return undefined;
-  return futuresCall(method, { ...params, symbol: contract.name }).then(({ result, took }) => {
-    if (method === 'allOrders') return { result: result.map(spotOrder), took };
-    if (method !== 'myTrades') return { result, took };
-    return { result: result.map((/** @type {any} */ it) => ({ ...it, isBuyer: it.buyer })), took };
-  });
+  const named = { ...params, symbol: contract.name };
+  if (method === 'allOrders') return bothKinds(futuresCall(method, named), futuresCall('allAlgoOrders', named));
+  const response = futuresCall(method, named);
+  if (method === 'order.status') return converted(response, spotOrder);
+  if (method !== 'myTrades') return response;
+  return converted(response, (trades) => trades.map((/** @type {any} */ trade) => ({ ...trade, isBuyer: trade.buyer })));
+}
+
+/** @param {ReturnType<Send>} response @param {(result: any) => any} convert */
+const converted = (response, convert) => response.then(({ result, took }) => ({ result: convert(result), took }));
+
+/** Orders and conditional orders in one list. @param {ReturnType<Send>} orders @param {ReturnType<Send>} algos */
+async function bothKinds(orders, algos) {
+  const [plain, conditional] = await Promise.all([orders, algos]);
+  return { ...plain, result: [...plain.result.map(spotOrder), ...conditional.result.map(spotStop)] };
 }
 
 async function allOpenOrders() {
-  const method = 'openOrders.status';
-  const [spot, futures] = await Promise.all([call(method, { timestamp: Math.round(now()) }), futuresCall(method)]);
-  return { ...spot, result: [...spot.result, ...futures.result.map(spotOrder)] };
+  const [spot, futures] = await Promise.all([
+    call('openOrders.status', { timestamp: Math.round(now()) }),
+    bothKinds(futuresCall('openOrders.status'), futuresCall('openAlgoOrders.status')),
+  ]);
+  return { ...spot, result: [...spot.result, ...futures.result] };
 }

@@ -5,7 +5,7 @@ import { callContract, contractOf, follow, futuresCall, getContract, stored, sym
 import { get } from './net.js';
 import { levels, loadPositions, settingsOf, summary } from './positions.js';
 import { showError, showMessage } from './ticket.js';
-import { S, filtersOf, instrument, now, polledSymbols } from './state.js';
+import { S, instrument, instrumentOf, now, polledSymbols } from './state.js';
 
 const LEVERAGES = [1, 2, 3, 5, 10, 20, 25, 50, 75, 100, 125];
 
@@ -16,9 +16,8 @@ export async function openFutures(contracts) {
     const { symbol, name } = contract;
     const it = info.symbols.find((/** @type {any} */ it) => it.symbol === name);
     if (!it) continue;
-    const { baseAsset: base, quoteAsset: quote, status } = it;
     symbols.set(name, symbol);
-    S.instruments.set(symbol, { symbol, base, quote, ...filtersOf(it.filters), status, contract });
+    S.instruments.set(symbol, { ...instrumentOf(it), symbol, contract });
   }
   S.futures = { get: getContract, call: send, request, levels };
 }
@@ -123,7 +122,7 @@ leverage.addEventListener('change', async () => {
  * @param {Record<string, any>} order
  * @returns {[string, Record<string, any>]}
  */
-function convert({ type, stopPrice, newOrderRespType: _, ...order }) {
+function convert({ type, stopPrice, newOrderRespType: _, newClientOrderId, ...order }) {
   const name = contractOf(order.symbol)?.name;
   const isHedged = settingsOf(name).some((it) => it.positionSide !== 'BOTH');
   const positionSide = (order.side === 'BUY') === reduceOnly.checked ? 'SHORT' : 'LONG';
@@ -131,10 +130,11 @@ function convert({ type, stopPrice, newOrderRespType: _, ...order }) {
   const params = { ...order, symbol: name, ...position };
   if (type === 'STOP_LOSS') {
     const trigger = { type: algoType.value, triggerPrice: stopPrice, workingType: workingType.value };
-    return ['algoOrder', { ...params, algoType: 'CONDITIONAL', ...trigger }];
+    const id = newClientOrderId && { clientAlgoId: newClientOrderId };
+    return ['algoOrder', { ...params, algoType: 'CONDITIONAL', ...trigger, ...id }];
   }
   const kind = type === 'LIMIT_MAKER' ? { type: 'LIMIT', timeInForce: 'GTX' } : { type };
-  return ['order', { ...params, ...kind, newOrderRespType: 'RESULT' }];
+  return ['order', { ...params, ...kind, newOrderRespType: 'RESULT', ...(newClientOrderId && { newClientOrderId }) }];
 }
 
 /** The request that a bot would send for a contract. @param {Record<string, any>} order */
@@ -176,7 +176,5 @@ on('state', ({ clock }) => {
   played = clock.played;
   loadPrices().catch(() => {});
 });
-on('interval', follow);
-on('live', follow);
-on('margin', drawLeverage);
-on('who', drawLeverage);
+on(['interval', 'live'], follow);
+on(['margin', 'who'], drawLeverage);

@@ -1,5 +1,5 @@
 // The latency view: order latency by stage, from first byte to response, and the browser's round trips.
-import { $, color, draw, fill, grouped, h, on, prepareCanvas, set } from './base.js';
+import { $, color, draw, fill, grouped, h, on, plural, prepareCanvas, set } from './base.js';
 import { S } from './state.js';
 
 const PLOTTED = 120;
@@ -8,9 +8,9 @@ export const STAGES = /** @type {const} */ ([
   ['parsed', 'Parsed', 'signature and limits are checked'],
   ['queued', 'Queued', 'it is in the input ring of the node'],
   ['sequenced', 'Sequenced', 'it has a sequence number'],
-  ['committed', 'Committed', 'it is as durable as configured'],
+  ['committed', 'Committed', 'it is written, or in a cluster a majority has it'],
   ['applied', 'Applied', 'the engine has executed it'],
-  ['published', 'Published', 'its events can be read'],
+  ['published', 'Published', 'it is as durable as configured, and its events can be read'],
   ['written', 'Written', 'the response is written to the socket'],
 ]);
 
@@ -20,6 +20,8 @@ export const STAGES = /** @type {const} */ ([
 const rows = new Map();
 /** Percentiles of the last 10 s. @type {Record<string, Times> | null} */
 let times = null;
+/** Those that are shown. @type {number[]} */
+let roundTrips = [];
 
 /** @param {number} ns */
 export const micros = (ns) => (ns < 10_000 ? (ns / 1000).toFixed(1) : grouped(Math.round(ns / 1000)));
@@ -30,7 +32,7 @@ const stack = h(
   { class: 'stack', 'aria-hidden': true },
   STAGES.map(([, name]) => h('i', { title: name })),
 );
-const none = h('p', { class: 'hint' });
+const basis = h('p', { class: 'hint' });
 const engine = h('p', { class: 'hint', id: 'engine' });
 const plot = h('canvas', { role: 'img', 'aria-label': 'Browser round trips in the last two minutes' });
 
@@ -49,8 +51,8 @@ export function openLatency() {
       fact('p99', p99, ' \u00b5s'),
       fact('browser round trip', own, ' ms'),
     ),
+    basis,
     stack,
-    none,
     table(),
     engine,
     h('h3', {}, 'Browser round-trip time, one request per second'),
@@ -91,9 +93,9 @@ function table() {
 
 function drawStages() {
   const has = Boolean(times?.whole?.count);
-  const why = times && !has ? 'No orders in the last 10 s.' : '';
-  none.hidden = !why;
-  set(none, why);
+  const where = S.state?.node ? ` at node ${S.state.node}` : '';
+  const counted = `${plural(times?.whole?.count ?? 0, 'request')} measured${where}, of all accounts. A demo's own bots count too.`;
+  set(basis, !times ? '' : has ? counted : `No orders${where} in the last 10 s.`);
   stack.hidden = !has;
   set(p50, has && times?.whole ? micros(times.whole.p50) : '\u2013');
   set(p99, has && times?.whole ? micros(times.whole.p99) : '\u2013');
@@ -119,7 +121,7 @@ function drawStages() {
 }
 
 function drawLatency() {
-  const sorted = [...S.roundTrips].sort((a, b) => a - b);
+  const sorted = [...roundTrips].sort((a, b) => a - b);
   const [middle, last] = [sorted[sorted.length >> 1], sorted.at(-1)];
   set(own, middle == null ? '\u2013' : middle.toFixed(middle < 10 ? 1 : 0));
   drawStages();
@@ -128,9 +130,9 @@ function drawLatency() {
   const [context, width, height] = space;
   const wide = width / PLOTTED;
   context.fillStyle = color('buy');
-  S.roundTrips.forEach((it, index) => {
+  roundTrips.forEach((it, index) => {
     const tall = Math.max(1, (it / last) * (height - 16));
-    const left = width - (S.roundTrips.length - index) * wide;
+    const left = width - (roundTrips.length - index) * wide;
     context.fillRect(left, height - tall, Math.max(1, wide - 1.5), tall);
   });
   context.fillStyle = color('ink3');
@@ -144,10 +146,15 @@ on('state', () => {
   const where = isPinned ? `is pinned to core ${cores[0]}` : 'is not pinned; outcry serve --pin pins it';
   set(engine, `The matching engine (thread ${thread}, id ${threadId}) ${where}.`);
 });
-on('roundTrip', () => draw(drawLatency));
+on('roundTrip', () => {
+  if (S.isFrozen) return;
+  roundTrips = [...S.roundTrips];
+  draw(drawLatency);
+});
 on('latency', (payload) => {
-  times = payload['10s'];
   S.measuredSince = payload.since;
+  if (S.isFrozen) return;
+  times = payload['10s'];
   draw(drawLatency);
 });
 on('size', () => draw(drawLatency));

@@ -1,11 +1,12 @@
 // The audit trail of an order, read from the log: queue position, fills, and why the rest is unfilled.
-import { $, clock, emit, exact, fill, grouped, h, on, svgImage, trimmed } from './base.js';
+import { $, clock, emit, exact, fill, grouped, h, on, oneAtATime, sentence, svgImage, trimmed, withCode } from './base.js';
 import { concerns, hitDetails, hitsOf } from './faults.js';
 import { STAGES, micros } from './latency.js';
-import { percentOf, sentValue, titleOf, typeOf } from './order-text.js';
-import { BLANK, find, isOpen, listOf } from './orders.js';
-import { accountCall, admin } from './net.js';
-import { S, instrument, now } from './state.js';
+import { failedValues, percentOf, reasonOf, sentValue, titleOf, typeOf } from './order-text.js';
+import { BLANK, cancel as cancelOrder, find, isOpen, listOf } from './orders.js';
+import { admin } from './net.js';
+import { S, instrument, marketOf, now } from './state.js';
+import { failureText } from './ticket.js';
 
 const QUEUE = { width: 440, height: 72 };
 
@@ -14,51 +15,45 @@ const panel = /** @type {HTMLElement} */ ($('life'));
 let shown = null;
 /** The element that had the focus before the panel opened. @type {Element | null} */
 let from = null;
-let isReading = false;
-let isStale = false;
 
 const close = h('button', { class: 'ghost close', 'aria-label': 'Close' }, '\u00d7');
 close.addEventListener('click', () => emit('chosen', null));
 const body = h('div');
-panel.append(close, body);
+const cancelFailure = h('p', { class: 'warn', role: 'status' });
+panel.append(close, body, cancelFailure);
+
+/** Loads and shows the audit trail. */
+const read = oneAtATime(() => shown, async () => {
+  const order = /** @type {Order} */ (shown);
+  const children = await loadTrail(order);
+  if (shown?.key === order.key) fill(body, ...children);
+});
 
 on('chosen', (order) => {
   if (!order) {
     if (!shown) return;
     shown = null;
     panel.hidden = true;
-    document.body.classList.remove('has-life');
     return /** @type {HTMLElement | null} */ (from)?.focus?.({ preventScroll: true });
   }
   const isOther = order.key !== shown?.key;
   if (!shown) from = document.activeElement;
   shown = order;
   panel.hidden = false;
-  document.body.classList.add('has-life');
   if (isOther) {
     fill(body, head(titleOf(order), name(order), order), h('p', { class: 'dim' }, 'Reading the log'));
+    fill(cancelFailure);
     panel.scrollTop = 0;
     close.focus({ preventScroll: true });
   }
   void read();
 });
 on('who', () => !S.isOperator && emit('chosen', null));
+on('canceled', (error) => fill(cancelFailure, error && failureText(error)));
+on('account', () => emit('chosen', null));
+on('algo', ({ orderId }) => orderId === shown?.id && void read());
 on('user', (it) => it.e === 'executionReport' && it.i === shown?.id && void read());
 on('hits', (hits) => hits.some((it) => shown && concerns(it, shown)) && void read());
-
-/** Loads the audit trail, one request at a time. An update during a request causes one more. */
-async function read() {
-  isStale = true;
-  if (isReading) return;
-  isReading = true;
-  while (isStale && shown) {
-    isStale = false;
-    const order = shown;
-    const children = await loadTrail(order);
-    if (shown?.key === order.key) fill(body, ...children);
-  }
-  isReading = false;
-}
 
 /** @param {Order} order @returns {Promise<any[]>} */
 async function loadTrail(order) {
@@ -70,11 +65,13 @@ async function loadTrail(order) {
     const wanted = order.id ? String(order.id) : 'id:' + order.name;
     const { orders } = await admin(`orders/${encodeURIComponent(wanted)}/life`);
     if (!order.id) return renderRejection(order, rejectionAt(order.time, orders));
-    return renderOrder(orders[0], await fetchTrace(orders[0]));
+    // A conditional order has no order id until it is triggered.
+    const life = { ...orders[0], orderId: orders[0].orderId || order.id };
+    return renderOrder(life, order.isAlgo ? null : await fetchTrace(life));
   } catch (error) {
     // The log has no trail for a rejected order list.
     if (order.refusal) return renderRejection(order, null);
-    return [title, h('p', { class: 'lead' }, sentence(/** @type {Error} */ (error).message))];
+    return [title, h('p', { class: 'lead' }, withCode(sentence(/** @type {Error} */ (error).message)))];
   }
 }
 
@@ -96,8 +93,6 @@ const name = (order) => [order.id && `order ${order.id}`, order.name].filter(Boo
 const head = (title, below, { side }) =>
   h('header', {}, h('h2', { 'data-side': side.toLowerCase() }, title), h('p', { class: 'dim num' }, below));
 
-/** @param {string} text */
-const sentence = (text) => text.charAt(0).toUpperCase() + text.slice(1).replace(/\.$/, '') + '.';
 /** Adds thousands separators to the numbers in a text, except ids and times. @param {string} text */
 const groupNumbers = (text) =>
   text.replace(/(?<![\d.,#:-])\d{4,}(\.\d+)?(?![\d:-])/g, (it) => grouped(it, it.split('.')[1]?.length ?? 0));
@@ -125,14 +120,11 @@ function renderHits(order, life) {
 function renderRejection(order, life) {
   const { refusal } = order;
   const failed = life?.checks.failed;
-  const values = Object.entries(failed?.values ?? {}).map(([term, value]) => [
-    sentence(term).slice(0, -1),
-    groupNumbers(String(value)),
-  ]);
+  const values = failedValues(life).map(([term, value]) => [sentence(term).slice(0, -1), value]);
   const asked = Object.keys(refusal?.asked ?? {}).map((term) => `${term}=${sentValue(order, term)}`);
   return [
     head(`${titleOf(order)}: rejected`, name(order), order),
-    h('p', { class: 'lead' }, sentence(order.reason)),
+    h('p', { class: 'lead' }, sentence(reasonOf(order))),
     facts(
       /** @type {any} */ ([
         ['Code', String(refusal?.code ?? '')],
@@ -209,7 +201,7 @@ function renderTrace({ whole, stages }) {
 
 /** @param {any} life @param {any} trace */
 function renderOrder(life, trace) {
-  const { base, quote, price } = instrument(life.symbol);
+  const { quote, price } = instrument(life.symbol);
   const began = timeOf(life.command);
   const steps = life.steps.map((/** @type {any} */ it) => ({ ...it, after: timeOf(it) - began }));
   const order = find(life.orderId);
@@ -220,8 +212,10 @@ function renderOrder(life, trace) {
   const lead =
     life.status === 'FILLED'
       ? `Fully filled in ${life.fills} ${life.fills === 1 ? 'trade' : 'trades'}, ${ended < 1 ? 'immediately' : `${after(ended)} after it was placed`}`
-      : (reasons.shift() ?? 'It is open');
-  const ahead = steps.filter((/** @type {any} */ it) => it.ahead != null);
+      : (reasons.shift() ?? (isStillOpen ? 'It is open' : (steps.at(-1)?.text ?? '')));
+  // In a synthetic book, a place in the queue decides nothing.
+  const hasQueue = !life.market?.isSynthetic;
+  const ahead = steps.filter((/** @type {any} */ step) => hasQueue && step.ahead != null);
   const first = ahead[0]?.ahead ?? '0';
   const last = ahead.at(-1)?.ahead ?? '0';
   const queued = life.place
@@ -230,30 +224,27 @@ function renderOrder(life, trace) {
   const isByQuote = life.quantityUnit === 'QUOTE';
   const filled = isByQuote ? life.cumulativeQuote : life.cumulativeQuantity;
   const verb = life.side === 'BUY' ? 'Buy' : 'Sell';
+  const amount = order?.closesPosition ? 'the position in' : exact(life.quantity);
   const limit = Number(life.price) ? ` at ${exact(life.price, price)}` : '';
-  const cancel = h('button', { class: 'full-width' }, 'Cancel the order');
-  cancel.addEventListener('click', async () => {
-    await accountCall('order.cancel', { symbol: life.symbol, orderId: life.orderId }).catch(
-      (error) => (cancel.textContent = error.message),
-    );
-  });
+  const cancel = order && h('button', { class: 'full-width', onclick: () => cancelOrder(order) }, 'Cancel the order');
   return [
     head(
-      `${verb} ${exact(life.quantity)} ${isByQuote ? `${quote} of ` : ''}${base}${limit}`,
+      `${verb} ${amount} ${isByQuote ? `${quote} of ` : ''}${marketOf(life.symbol)}${limit}`,
       `order ${life.orderId}, ${life.clientOrderId}`,
       life,
     ),
-    h('p', { class: 'lead' }, sentence(lead)),
+    h('p', { class: 'lead' }, withCode(sentence(lead))),
     reasons.length > 0 &&
       h(
         'ul',
         { class: 'reasons' },
-        reasons.map((/** @type {string} */ it) => h('li', {}, sentence(it))),
+        reasons.map((/** @type {string} */ it) => h('li', {}, withCode(sentence(it)))),
       ),
     renderHits(order ?? { ...BLANK, id: life.orderId }, life),
     facts([
       ...termsOf(life, order),
-      ['Filled', `${exact(filled)} of ${exact(life.quantity)}`],
+      // A futures stop is never filled itself, but places an order.
+      ['Filled', order?.isAlgo ? '\u2013' : `${exact(filled)} of ${exact(life.quantity)}`],
       ['Queue ahead', !ahead.length ? '\u2013' : Number(last) ? queued : 'nothing'],
       ['Other trades', String(life.market?.trades ?? 0)],
       [
@@ -317,22 +308,23 @@ function describeStep(step, life, price) {
   if (step.what === 'fill') {
     const share = Math.floor((Number(step.cumulativeQuantity) / Number(life.quantity)) * 100);
     const filled = life.quantityUnit === 'QUOTE' ? '' : `${share} % filled, `;
-    const fee = `${trimmed(step.commission)} ${step.commissionAsset}`;
+    const { contract, quote } = instrument(life.symbol);
+    const fee = `${trimmed(step.commission)} ${step.commissionAsset === contract?.wallet ? quote : step.commissionAsset}`;
     const rest = `${step.isMaker ? 'as maker' : 'as taker'}, ${filled}commission ${fee}`;
     return [`Traded ${exact(step.quantity)} at ${exact(step.price, price)}`, below(rest)];
   }
-  if (step.what === 'rests') {
+  if (step.what === 'rests' && !life.market?.isSynthetic) {
     const { betterLevels: better = 0 } = step;
     const first = Number(step.ahead)
       ? `Joined the queue behind ${exact(step.ahead)}`
       : 'First in the queue at its price';
     return [first, better > 0 && below(`${better} better ${better === 1 ? 'price' : 'prices'} ahead`)];
   }
-  if (step.what === 'queue') {
+  if (step.what === 'queue' && !life.market?.isSynthetic) {
     const first = Number(step.ahead) ? `${exact(step.ahead)} still ahead` : 'Nothing is ahead of it any more';
     return [first, below(groupNumbers(step.text.split(':')[0]))];
   }
-  return [sentence(groupNumbers(step.text)).slice(0, -1)];
+  return withCode(sentence(groupNumbers(step.text)).slice(0, -1));
 }
 
 /**

@@ -12,7 +12,7 @@ import { openMarketTable } from './market-table.js';
 import { openSymbols, step } from './market.js';
 import { buildOrders } from './order-table.js';
 import { cancelAll } from './orders.js';
-import { connect, forgetToken, health, isSafe, watch } from './net.js';
+import { LOGIN_FAILURES, connect, forgetToken, health, isSafe, watch } from './net.js';
 import { siteNotice } from './standby.js';
 import './performance.js';
 import './price-move.js';
@@ -30,12 +30,19 @@ const VIEWS = ['trade', 'market', 'orders', 'faults', 'venues', 'cluster', 'late
 const TRADE_VIEW_ROWS = 60;
 
 // The link that the exchange prints ends in #token=…. Remove the token from the URL first of all.
-const given = /^#token=(.+)$/.exec(location.hash)?.[1];
-if (given) {
+takeToken();
+S.token = sessionStorage.getItem('token');
+// In a tab that already shows the web UI, the link changes only the fragment.
+addEventListener('hashchange', () => takeToken() && location.reload());
+
+/** Returns whether the URL had a token. */
+function takeToken() {
+  const given = /^#token=(.+)$/.exec(location.hash)?.[1];
+  if (!given) return false;
   if (isSafe) sessionStorage.setItem('token', given);
   history.replaceState(null, '', '#trade');
+  return true;
 }
-S.token = sessionStorage.getItem('token');
 
 // ---- Views
 
@@ -112,8 +119,7 @@ function drawHealth() {
   set($('notice'), text);
 }
 setInterval(drawHealth, 250);
-on('live', drawHealth);
-on('state', drawHealth);
+on(['live', 'state'], drawHealth);
 on('state', ({ sequence }) => set($('sequence'), grouped(sequence)));
 
 // ---- Login
@@ -128,12 +134,17 @@ function open(title, ...children) {
 }
 
 function drawRole() {
-  set($('who'), S.isOperator ? 'Operator' : 'Read-only');
+  const reader = S.loginFailure === 'unavailable' ? 'Logging in' : 'Read-only';
+  set($('who'), S.isOperator ? 'Operator' : reader);
   setAttr($('who'), 'data-is', S.isOperator ? 'operator' : 'reader');
 }
 on('who', drawRole);
+on('who', () => S.loginFailure === 'wrong' && !hasOpenedLogin && openLoginDialog());
+
+let hasOpenedLogin = false;
 
 function openLoginDialog() {
+  hasOpenedLogin = true;
   if (S.isOperator) {
     const logOut = h('button', { class: 'full-width' }, 'Log out');
     logOut.addEventListener('click', () => {
@@ -183,7 +194,7 @@ function openLoginDialog() {
     h(
       'p',
       {},
-      S.isTokenExpired ? 'The exchange was restarted and has a new token. ' : '',
+      S.loginFailure && h('b', { class: 'warn' }, LOGIN_FAILURES[S.loginFailure] + '. '),
       'Paste the admin token: ADMIN_TOKEN in the .env file of the data folder. A demo also prints a login link when it starts.',
     ),
     form,
@@ -243,6 +254,26 @@ addEventListener('keydown', (event) => {
   event.preventDefault();
   SHORTCUTS[key]?.();
 });
+
+// ---- One action sends one request
+
+// A response can arrive between the two clicks of a double-click, so disabling a button meanwhile is not enough.
+/** @type {EventTarget | null} */
+let lastClicked = null;
+addEventListener('click', (event) => {
+  // Further quick clicks are meant if another button has moved under the pointer, as in a list of orders.
+  const isRepeated = event.detail === 2 || (event.detail > 2 && event.target === lastClicked);
+  lastClicked = event.target;
+  if (isRepeated) ignoreIn(event, 'button:not([data-repeats])');
+}, true);
+addEventListener('keydown', (event) => event.repeat && event.key === 'Enter' && ignoreIn(event, 'input, button:not([data-repeats])'), true);
+
+/** @param {Event} event @param {string} selector */
+function ignoreIn(event, selector) {
+  if (!(event.target instanceof Element) || !event.target.closest(selector)) return;
+  event.preventDefault();
+  event.stopPropagation();
+}
 
 // ---- Start-up
 

@@ -1,8 +1,8 @@
 // The Market view: all symbols in one table, and the operator's buttons for those that it shows.
-import { $, arrange, draw, exact, fill, grouped, h, on, plural, set, setAttr, signed } from './base.js';
+import { $, arrange, attempt, draw, exact, fill, grouped, h, on, plural, set, setAttr, signed } from './base.js';
 import { choose } from './market.js';
 import { auctionTexts, changeStatus, labelOf, loadRows, refreshRows } from './phases.js';
-import { M, S, changeOf, instrument, matches } from './state.js';
+import { M, S, changeOf, instrument, marketOf, matches } from './state.js';
 
 /** @typedef {{ order: number | string, text: string, sign?: number }} Cell */
 
@@ -10,7 +10,7 @@ const NO_VALUE = { order: -Number.MAX_VALUE, text: '\u2013' };
 
 /** The class, heading and cell of each column. @type {[string, string, (row: MarketRow) => Cell][]} */
 const COLUMNS = [
-  ['symbol', 'Symbol', ({ symbol }) => ({ order: symbol, text: symbol })],
+  ['symbol', 'Symbol', ({ symbol }) => ({ order: symbol, text: marketOf(symbol) })],
   ['name', 'Name', ({ name = '' }) => ({ order: name, text: name })],
   ['last', 'Price', priceCell],
   ['change', 'Change', changeCell],
@@ -108,18 +108,14 @@ const shownRows = () =>
 
 /** @param {string} status */
 async function changeAll(status) {
-  set(failure, '');
-  for (const button of buttons) button.disabled = true;
-  try {
+  const change = async () => {
     await loadRows();
     // A contract has no auctions.
     const fits = (/** @type {MarketRow} */ row) => !status.endsWith('AUCTION') || !instrument(row.symbol).contract;
     const rows = shownRows().filter((row) => !row.isDelisted && fits(row));
     await Promise.all(rows.map((row) => changeStatus(row, status)));
-  } catch (error) {
-    set(failure, /** @type {Error} */ (error).message);
-  }
-  for (const button of buttons) button.disabled = false;
+  };
+  await attempt(failure, change, buttons);
   refreshRows();
 }
 
@@ -168,5 +164,4 @@ export function openMarketTable() {
   );
 }
 
-on('rows', () => draw(drawTable));
-on('size', () => draw(drawTable));
+on(['rows', 'size'], () => draw(drawTable));

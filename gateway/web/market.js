@@ -6,6 +6,7 @@ import {
   emit,
   exact,
   fill,
+  fitted,
   grouped,
   h,
   on,
@@ -15,7 +16,10 @@ import {
   size,
 } from './base.js';
 import { get } from './net.js';
-import { M, S, changeOf, filtersOf, instrument, nameOf, polledSymbols } from './state.js';
+import { M, S, changeOf, instrument, instrumentOf, marketOf, nameOf, polledSymbols } from './state.js';
+
+/** The number of characters that fit between a trade's price and its time. */
+const SIZE_LENGTH = 8;
 
 const TRADES_KEPT = 60;
 const ROW = 21;
@@ -67,15 +71,7 @@ export async function openSymbols(addContracts) {
     fetch('/page/contracts').then((it) => it.json()),
   ]);
   if (symbols.every((/** @type {any} */ listed) => listed.symbol === listed.baseAsset)) sortByValue(symbols, tickers);
-  for (const it of symbols) {
-    S.instruments.set(it.symbol, {
-      symbol: it.symbol,
-      base: it.baseAsset,
-      quote: it.quoteAsset,
-      ...filtersOf(it.filters),
-      status: it.status,
-    });
-  }
+  for (const listed of symbols) S.instruments.set(listed.symbol, instrumentOf(listed));
   if (contracts.length) await addContracts(contracts);
   for (const { symbol, base, quote, contract } of S.instruments.values()) {
     const last = h('span', { class: 'num' }, '\u2013');
@@ -215,7 +211,7 @@ function drawPrice() {
   set($('volume'), day ? `${grouped(day.volume)} ${quote}` : '\u2013');
   if (performance.now() - titleSetAt > 1000) {
     titleSetAt = performance.now();
-    document.title = `${last ? last + ' ' : ''}${S.symbol} \u00b7 Open Outcry`;
+    document.title = `${last ? last + ' ' : ''}${marketOf()} \u00b7 Open Outcry`;
   }
 }
 
@@ -239,7 +235,7 @@ function drawTrades() {
     const trade = M.shownTrades[index];
     const [first, second, third] = row.children;
     set(first, trade ? exact(trade.price, price) : '');
-    set(second, trade ? exact(trade.quantity, quantity) : '');
+    set(second, trade ? fitted(trade.quantity, quantity, SIZE_LENGTH) : '');
     set(third, trade ? clock(trade.time) : '');
     setAttr(row, 'data-side', !trade ? '' : trade.isSell ? 'sell' : 'buy');
   });
@@ -290,5 +286,4 @@ function drawName() {
   $('last-name').hidden = !nameOf();
 }
 
-on('rows', drawName);
-on('symbol', drawName);
+on(['rows', 'symbol'], drawName);

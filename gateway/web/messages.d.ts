@@ -40,7 +40,7 @@ interface Futures {
   call(method: string, params: Record<string, any>): Promise<{ result: any; took: number }> | undefined;
   /** The request that a bot would send for this order. */
   request(order: Record<string, any>): string | undefined;
-  /** The entry, liquidation and trigger prices of the selected contract. */
+  /** The entry and liquidation prices of the selected contract. */
   levels(): { price: number; name: string; colour: string }[];
 }
 
@@ -103,7 +103,7 @@ interface Candle {
 /** A row of the orders table: an order or a rejected request. */
 interface Order {
   key: string;
-  /** 0 for a rejected request. */
+  /** 0 for a rejected request, and for an order without a response. */
   id: number;
   name: string;
   symbol: string;
@@ -124,10 +124,21 @@ interface Order {
   quote: string;
   status: string;
   time: number;
-  /** Why it expired or was rejected. */
+  expireDate?: string | undefined;
+  /** The exchange's text for why it was closed or rejected; empty until that is loaded. */
   reason: string;
+  /** The value and the limit of the filter that has rejected it. */
+  figures?: string;
+  /** It is a conditional order of a contract. Only those have the next three fields. */
+  isAlgo?: boolean;
+  isOnMark?: boolean;
+  closesPosition?: boolean;
+  /** The order that it has placed; empty before its trigger. */
+  placedId?: string;
   refusal?: Refusal;
 }
+
+type LoginFailure = 'wrong' | 'restarted' | 'remote' | 'unavailable';
 
 interface Refusal {
   E: number;
@@ -137,6 +148,9 @@ interface Refusal {
   asked: Record<string, string>;
   code: number;
   msg: string;
+  /** The reason, for people. */
+  text: string;
+  isFutures?: boolean;
   check: string | null;
 }
 
@@ -149,8 +163,16 @@ interface Rule {
   ended: boolean;
 }
 
+/** The rules of one name on all nodes. It has ended if all of them have. */
+interface ClusterRule extends Rule {
+  /** The nodes on which it is in force. */
+  nodes: number[];
+}
+
 /** A request or message that a fault rule changed. */
 interface Hit {
+  /** Set by the web UI; 0 without a cluster. */
+  node?: number;
   number: number;
   time: number;
   rule: string;
@@ -270,6 +292,10 @@ interface Events {
   frozen: boolean;
   /** The operator logged in or out, or selected another account. */
   who: null;
+  /** The user has selected another account, which is not logged on yet. */
+  account: null;
+  /** A node of the cluster has sent its status. */
+  nodes: null;
   /** The list of accounts was loaded. */
   accounts: null;
   state: State;
@@ -280,7 +306,7 @@ interface Events {
   /** `M.rows` was loaded. */
   rows: null;
   mark: Mark;
-  /** The account's positions, wallet or conditional orders may have changed. */
+  /** The account's positions or wallet may have changed. */
   positions: null;
   /** They were loaded. */
   margin: null;
@@ -290,6 +316,10 @@ interface Events {
   stockAccount: null;
   /** An event of the account. */
   user: any;
+  /** A conditional order of a contract has changed. It is in the format of a spot order. */
+  algo: any;
+  /** The user's cancel has ended, with this error or none. */
+  canceled: Error | null;
   refusal: Refusal;
   orders: null;
   /** The chart's candles or fills changed. */
@@ -311,8 +341,9 @@ interface Events {
 
 /** An entry of `GET /admin/v1/requests`. */
 interface LoggedRequest {
+  number: number;
   time: number;
-  via: 'rest' | 'socket' | 'stream' | 'fault';
+  via: 'rest' | 'socket' | 'stream' | 'fix' | 'fault';
   account?: string;
   request: string;
   params: string;
@@ -320,6 +351,7 @@ interface LoggedRequest {
   code?: number;
   response: string;
   isSilent?: boolean;
+  isRejected?: boolean;
 }
 
 /** An entry of `GET /admin/v1/problems`. */

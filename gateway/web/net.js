@@ -5,6 +5,7 @@ import { S, now } from './state.js';
 /** After this long without a response, the displayed data counts as stale. */
 const STALE_MS = 3500;
 const WAIT_MS = { first: 100, most: 1000 };
+const LOGIN_RETRY_MS = 1000;
 const ROUND_TRIPS = 120;
 /** The minimum time between subscription changes. The exchange disconnects clients that are faster. */
 const RESUBSCRIBE_MS = 700;
@@ -25,7 +26,17 @@ export class ApiError extends Error {
     this.code = code;
     this.status = status;
   }
+
+  /** Whether the request may have been executed all the same. */
+  get isUnknown() {
+    return this.code === NO_RESPONSE.code;
+  }
 }
+
+/** The error of a request whose connection has closed. It has the code of the exchange's own timeout. */
+export const NO_RESPONSE = { msg: 'the connection closed before the response', code: -1007 };
+
+export const notConnected = () => new ApiError('there is no connection to the exchange', 0);
 
 /**
  * @param {string} url
@@ -45,11 +56,12 @@ export const get = (path) => S.futures?.get(path) ?? fetchJson(S.base + path);
 /**
  * Calls the admin API. The web UI's token is valid for only some of its routes.
  * @param {string} path
- * @param {{ method?: string, body?: object, base?: string }} [options]
+ * @param {{ method?: string, body?: object, base?: string, signal?: AbortSignal | null }} [options]
  */
-export const admin = (path, { method = 'GET', body, base = S.base } = {}) =>
+export const admin = (path, { method = 'GET', body, base = S.base, signal = null } = {}) =>
   fetchJson(`${base}/admin/v1/${path}`, {
     method,
+    signal,
     headers: { authorization: 'Bearer ' + S.token },
     ...(body && { body: JSON.stringify(body) }),
   });
@@ -58,9 +70,7 @@ export const admin = (path, { method = 'GET', body, base = S.base } = {}) =>
 
 /** The origins of all nodes, starting with the one that served the web UI. */
 const nodes = () => {
-  const advertised = (S.state?.nodes ?? []).flatMap((it) =>
-    it.address ? [`${location.protocol}//${it.address}`] : [],
-  );
+  const advertised = (S.state?.nodes ?? []).filter(({ address }) => address).map(({ node }) => addressOf(node));
   return [...new Set([location.origin, ...advertised])];
 };
 
@@ -72,6 +82,45 @@ export function addressOf(node) {
 
 // ---- Sockets
 
+/** The requests to a WebSocket API that wait for their responses. */
+export class PendingRequests {
+  #lastId = 0;
+  /** @type {Map<number, (response: any) => void>} */
+  #waiting = new Map();
+
+  /**
+   * Sends a request. Resolves to its result and its round-trip time in milliseconds.
+   * @param {WebSocket | undefined} api
+   * @param {string} method
+   * @param {Record<string, any>} [params]
+   * @returns {Promise<{ result: any, took: number }>}
+   */
+  send(api, method, params = {}) {
+    return new Promise((resolve, reject) => {
+      if (api?.readyState !== WebSocket.OPEN) return reject(notConnected());
+      const id = ++this.#lastId;
+      const began = performance.now();
+      this.#waiting.set(id, ({ result, error, status }) => {
+        if (error) reject(new ApiError(error.msg, error.code, status));
+        else resolve({ result, took: performance.now() - began });
+      });
+      api.send(JSON.stringify({ id, method, params }));
+    });
+  }
+
+  /** @param {{ id: number }} response */
+  handleResponse(response) {
+    this.#waiting.get(response.id)?.(response);
+    this.#waiting.delete(response.id);
+  }
+
+  /** Fails all of them, because their connection has closed. */
+  failAll() {
+    for (const settle of this.#waiting.values()) settle({ error: NO_RESPONSE });
+    this.#waiting.clear();
+  }
+}
+
 /** @type {WebSocket | undefined} */
 let feed;
 /** @type {WebSocket | undefined} */
@@ -79,13 +128,10 @@ let api;
 /** @type {string[]} */
 let wanted = [];
 let wait = 0;
-let requests = 0;
-
-/** @type {Map<number, (response: any) => void>} */
-const waiting = new Map();
+const requests = new PendingRequests();
 
 /** `webUi` exempts the socket from fault rules. @param {string} path with a query */
-export const socket = (path) => new WebSocket(`${S.base.replace(/^http/, 'ws')}${path}&webUi=true`);
+export const socket = (path, base = S.base) => new WebSocket(`${base.replace(/^http/, 'ws')}${path}&webUi=true`);
 
 function streams() {
   const symbol = S.symbol.toLowerCase();
@@ -105,8 +151,7 @@ export function connect() {
     if (isOver) return;
     isOver = true;
     for (const each of mine) each.close();
-    for (const response of waiting.values()) response({ error: { msg: 'the connection closed', code: 0 } });
-    waiting.clear();
+    requests.failAll();
     reconnect();
   };
   for (const each of mine) each.onclose = end;
@@ -197,61 +242,71 @@ export function setPolling(is) {
   resubscribe();
 }
 
-on('symbol', resubscribe);
-on('interval', resubscribe);
+on(['symbol', 'interval'], resubscribe);
 on('live', (is) => is && resubscribe());
 
 // ---- The WebSocket API
 
 /** @param {any} message */
 function handleApi(message) {
-  if (message.event) {
-    const { event } = message;
-    return event.e === 'refusal' ? emit('refusal', event) : emit('user', event);
-  }
-  const response = waiting.get(message.id);
-  waiting.delete(message.id);
-  response?.(message);
+  const { event } = message;
+  if (event) emit(event.e === 'refusal' ? 'refusal' : 'user', event);
+  else requests.handleResponse(message);
 }
 
-/**
- * Sends a request. Resolves to its result and its round-trip time in milliseconds.
- * @param {string} method
- * @param {Record<string, any>} [params]
- * @returns {Promise<{ result: any, took: number }>}
- */
-export function call(method, params = {}) {
-  return new Promise((resolve, reject) => {
-    if (api?.readyState !== WebSocket.OPEN) return reject(new ApiError('not connected', 0));
-    const id = ++requests;
-    const began = performance.now();
-    waiting.set(id, ({ result, error, status }) => {
-      if (error) reject(new ApiError(error.msg, error.code, status));
-      else resolve({ result, took: performance.now() - began });
-    });
-    api.send(JSON.stringify({ id, method, params }));
-  });
-}
+/** Sends a request to the spot API. @param {string} method @param {Record<string, any>} [params] */
+export const call = (method, params) => requests.send(api, method, params);
 
 /** Sends a request for the logged-in account. @param {string} method @param {Record<string, any>} [params] */
 export const accountCall = (method, params = {}) =>
   S.futures?.call(method, params) ?? call(method, { ...params, timestamp: Math.round(now()) });
 
-async function logOn() {
+/** @type {Record<LoginFailure, string>} */
+export const LOGIN_FAILURES = {
+  wrong: 'Wrong token',
+  restarted: 'The exchange was restarted and has a new token',
+  remote: 'Operators cannot log in from this address',
+  unavailable: 'The exchange cannot log you in yet',
+};
+
+/** Why a token is not accepted, by the status of the response. Any other failure may pass. @param {number} status @returns {LoginFailure} */
+function failureOf(status) {
+  if (status === 403) return 'remote';
+  if (status !== 401) return 'unavailable';
+  // A demo generates a new token at each start.
+  return sessionStorage.getItem('acceptedToken') === S.token ? 'restarted' : 'wrong';
+}
+
+let loggingOn = Promise.resolve();
+
+/** One at a time, because the steps of two logons must not mix. */
+const logOn = () => (loggingOn = loggingOn.then(tryLogOn));
+
+async function tryLogOn() {
+  const connection = api;
+  const before = S.loginFailure;
   S.isOperator = false;
   if (S.token) {
     try {
-      S.isOperator = await logOnAs(await firstAccount());
+      S.isOperator = await logOnAs(await firstAccount()).catch(logOnAsAnother);
+      S.loginFailure = null;
+      sessionStorage.setItem('acceptedToken', S.token);
     } catch (error) {
-      const status = error instanceof ApiError ? error.status : 0;
-      // Each start generates a new token.
-      S.isTokenExpired = status === 401;
-      S.isRemoteRejected = status === 403;
-      if (S.isTokenExpired) forgetToken();
-      if (status === 404) S.isOperator = await logOnAs((await admin('accounts'))[0]?.name);
+      // The next connection logs on by itself.
+      if (connection?.readyState !== WebSocket.OPEN) return;
+      S.loginFailure = failureOf(error instanceof ApiError ? error.status : 0);
     }
   }
-  emit('who', null);
+  if (S.loginFailure === 'wrong' || S.loginFailure === 'restarted') forgetToken();
+  if (S.loginFailure === 'unavailable') setTimeout(() => connection === api && logOn(), LOGIN_RETRY_MS);
+  const hasFailedAgain = S.loginFailure === 'unavailable' && before === 'unavailable';
+  if (!hasFailedAgain) emit('who', null);
+}
+
+/** The account of an earlier visit may not exist. @param {ApiError} error */
+async function logOnAsAnother(error) {
+  if (error.status !== 404) throw error;
+  return logOnAs((await admin('accounts'))[0]?.name);
 }
 
 /** Until the user chooses an account, one that is named `bot` comes before those of the demo. */
@@ -270,17 +325,19 @@ export function forgetToken() {
 async function logOnAs(account) {
   if (!account) return false;
   S.account = account;
+  await call('session.logout');
   await call('console.logon', { token: S.token, account });
   await call('userDataStream.subscribe');
   return true;
 }
 
 /** Switches to another account. @param {string} account */
-export async function switchAccount(account) {
+export function switchAccount(account) {
   sessionStorage.setItem('account', account);
-  await call('session.logout');
-  S.isOperator = await logOnAs(account);
-  emit('who', null);
+  S.account = account;
+  emit('account', null);
+  // Without a connection, the next one logs on as this account.
+  void logOn();
 }
 
 /** Sends one request per second, to measure the round trip and to detect a dead connection. */

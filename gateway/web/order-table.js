@@ -2,11 +2,11 @@
 import { $, arrange, clock, dateTime, draw, emit, h, on, plural, set, setAttr, size, throttle } from './base.js';
 import { clients } from './clients.js';
 import { hitsOf } from './faults.js';
-import { accountCall } from './net.js';
+import { LOGIN_FAILURES } from './net.js';
 import { amountOf, filledOf, priceOf, reasonOf, statusLabel, stopOf, titleOf, typeOf } from './order-text.js';
-import { find, isLoaded, isOpen, listOf, open, sorted } from './orders.js';
+import { cancel as cancelOrder, find, isLoaded, isOpen, listOf, open, sorted } from './orders.js';
 import { S } from './state.js';
-import { showError } from './ticket.js';
+import { failureText } from './ticket.js';
 
 /** The class, heading and text of each column. @type {[string, string, (order: Order) => string][]} */
 const COLUMNS = [
@@ -53,7 +53,9 @@ function drawOrders() {
   }
   // Open orders come first, so rejections may be out of sight.
   const rejected = all.filter((it) => it.refusal).length;
-  set($('open'), all.length ? `${open().length} open${rejected ? `, ${plural(rejected, 'rejected request')}` : ''}` : '');
+  const unknown = all.filter(({ status }) => status === 'UNKNOWN').length;
+  const counts = [`${open().length} open`, unknown && `${unknown} unknown`, rejected && plural(rejected, 'rejected request')];
+  set($('open'), all.length && isLoaded ? counts.filter(Boolean).join(', ') : '');
   $('hint').hidden = !all.length;
   $('cancel-all').hidden = !S.isOperator;
   $('cancel-all').disabled = !open().length;
@@ -69,10 +71,10 @@ function rowOf(order) {
   const cancel = h('button', { class: 'small', 'aria-label': `Cancel order ${order.id}` }, 'Cancel');
   cancel.addEventListener('click', (event) => {
     event.stopPropagation();
-    accountCall('order.cancel', { symbol: order.symbol, orderId: order.id }).catch(showError);
+    void cancelOrder(order);
   });
   cells.push(h('td', { class: 'cancel' }, cancel));
-  return { row: h('tr', { onclick: () => emit('chosen', find(order.key) ?? order) }, cells), texts, tag, cancel };
+  return { row: h('tr', { onclick: () => (order.id || order.refusal) && emit('chosen', find(order.key) ?? order) }, cells), texts, tag, cancel };
 }
 
 /** @param {Row} it @param {Order} order */
@@ -81,14 +83,14 @@ function write(it, order) {
   set(it.tag, hitsOf(order).length ? 'fault' : '');
   it.cancel.hidden = !isOpen(order);
   setAttr(it.row, 'data-side', order.side.toLowerCase());
-  setAttr(it.row, 'data-state', order.refusal ? 'refused' : isOpen(order) ? 'open' : 'done');
+  setAttr(it.row, 'data-state', !order.id ? 'refused' : isOpen(order) ? 'open' : 'done');
   setAttr(it.row, 'aria-current', chosen === order.key);
   return it;
 }
 
 /** @param {Table} table @param {boolean} isEmpty */
 function drawEmptyState(table, isEmpty) {
-  const who = isEmpty ? `${S.account} ${S.isOperator} ${S.isTokenExpired} ${S.isRemoteRejected}` : undefined;
+  const who = isEmpty ? `${S.account} ${S.isOperator} ${S.loginFailure}` : undefined;
   if (table.none?.dataset.who === who) return;
   table.none?.remove();
   table.none = isEmpty ? h('div', { class: 'none', 'data-who': who }, emptyState()) : undefined;
@@ -97,6 +99,7 @@ function drawEmptyState(table, isEmpty) {
 
 /** The empty state, which tells the user what to do next. */
 function emptyState() {
+  if (S.loginFailure === 'unavailable') return [h('p', {}, `${LOGIN_FAILURES.unavailable}. Trying again.`)];
   const signIn = h('button', { class: 'small', onclick: () => $('who').click() }, 'Paste a token');
   const words = S.isOperator
     ? [
@@ -109,12 +112,12 @@ here, with its status and the reason. Or place a test order.`,
         ),
       ]
     : [
-        h('h3', {}, S.isTokenExpired ? 'The exchange was restarted' : 'Read-only mode'),
+        h('h3', {}, S.loginFailure ? LOGIN_FAILURES[S.loginFailure] : 'Read-only mode'),
         h(
           'p',
           {},
           'Orders belong to an account, so they need a token. Paste the admin token, or open the link that a demo prints at each start.',
-          S.isRemoteRejected
+          S.loginFailure === 'remote'
             ? ' But first start the exchange with OUTCRY_ADMIN_REMOTE=true: it rejects operators from this address.'
             : '',
         ),
@@ -123,14 +126,13 @@ here, with its status and the reason. Or place a test order.`,
   return [h('div', {}, ...words), h('div', {}, ...clients())];
 }
 
-const drawSoon = throttle(drawOrders, 100);
-on('orders', drawSoon);
-on('hits', drawSoon);
+on(['orders', 'hits'], throttle(drawOrders, 100));
+on('canceled', (error) => set($('cancel-failure'), error ? failureText(error).join('') : ''));
+on('who', () => set($('cancel-failure'), ''));
 // The reasons contain the distance to the best price.
 on('depth', throttle(drawOrders, 1000));
 on('chosen', (order) => {
   chosen = order?.key ?? '';
   draw(drawOrders);
 });
-on('symbol', () => draw(drawOrders));
-on('size', () => draw(drawOrders));
+on(['symbol', 'size'], () => draw(drawOrders));

@@ -2,7 +2,8 @@
 import { exact, grouped, isDecimal, placesOf, trimmed } from './base.js';
 import { PRICES, QUANTITIES } from './filters.js';
 import { isOpen } from './orders.js';
-import { M, S, instrument, isStock } from './state.js';
+import { labelOf } from './phases.js';
+import { M, S, instrument, isStock, marketOf } from './state.js';
 
 const STATUSES = new Map([
   ['NEW', 'Open'],
@@ -14,6 +15,9 @@ const STATUSES = new Map([
   ['EXPIRED_IN_MATCH', 'Expired'],
   ['REJECTED', 'Rejected'],
   ['REFUSED', 'Rejected'],
+  ['TRIGGERED', 'Triggered'],
+  ['UNKNOWN', 'Unknown'],
+  ['NOT_PLACED', 'Not placed'],
 ]);
 const TYPES = new Map([
   ['LIMIT', 'Limit'],
@@ -23,30 +27,40 @@ const TYPES = new Map([
   ['STOP_LOSS_LIMIT', 'Stop loss limit'],
   ['TAKE_PROFIT', 'Take profit'],
   ['TAKE_PROFIT_LIMIT', 'Take profit limit'],
+  ['STOP', 'Stop limit'],
+  ['STOP_MARKET', 'Stop'],
+  ['TAKE_PROFIT_MARKET', 'Take profit'],
+  ['TRAILING_STOP_MARKET', 'Trailing stop'],
+  ['CONDITIONAL_MARKET', 'Conditional market'],
+  ['CONDITIONAL_LIMIT', 'Conditional limit'],
 ]);
 /** The types that trade at any price. */
-const MARKET_TYPES = ['MARKET', 'STOP_LOSS', 'TAKE_PROFIT'];
+const MARKET_TYPES = /MARKET$|^STOP_LOSS$|^TAKE_PROFIT$/;
 
 /** @param {string} status */
 export const statusLabel = (status) => STATUSES.get(status) ?? status;
 
 /** @param {Order} order */
 export function titleOf({ id, name, side, symbol, refusal }) {
-  const { base, contract } = instrument(symbol);
+  const market = marketOf(symbol);
   // The exchange names its own order after the order id.
-  if (isStock(symbol) && name === `buy-in-${id}`) return `Buy-in of ${base}`;
+  if (isStock(symbol) && name === `buy-in-${id}`) return `Buy-in of ${market}`;
+  if (isStock(symbol) && name === `sell-out-${id}`) return `Sell-out of ${market}`;
   const verb = { BUY: 'Buy', SELL: 'Sell' }[side.toUpperCase()];
-  if (verb) return `${verb} ${base}${contract ? ' Perp' : ''}`;
+  if (verb) return `${verb} ${market}`;
   const list = /^orderList\.place\.(\w+)$/.exec(refusal?.method ?? '')?.[1];
-  if (list) return `${list.toUpperCase()} ${base}`;
-  return refusal?.method.includes('ancel') ? `Cancel ${base}` : (refusal?.method ?? base);
+  if (list) return `${list.toUpperCase()} ${market}`;
+  return refusal?.method.includes('ancel') ? `Cancel ${market}` : (refusal?.method ?? market);
 }
 
-/** The type, with the time in force unless that is GTC. @param {{ type: string, timeInForce: string }} order */
-export function typeOf({ type, timeInForce }) {
-  const isForAuction = timeInForce === 'OPG' || timeInForce === 'CLS';
-  const isSpecial = isForAuction || (timeInForce && timeInForce !== 'GTC' && !MARKET_TYPES.includes(type));
-  return (TYPES.get(type) ?? type) + (isSpecial ? ' ' + timeInForce : '');
+/**
+ * The type, with the time in force unless that is GTC.
+ * @param {{ type: string, timeInForce: string, expireDate?: string | undefined }} order
+ */
+export function typeOf({ type, timeInForce, expireDate }) {
+  // A market order is executed at once, unless it waits for an auction.
+  const isImplied = type === 'MARKET' ? !['OPG', 'CLS'].includes(timeInForce) : timeInForce === 'GTC';
+  return [TYPES.get(type) ?? type, !isImplied && timeInForce, expireDate].filter(Boolean).join(' ');
 }
 
 /**
@@ -64,6 +78,7 @@ export function sentValue({ refusal }, name) {
 /** @param {Order} order */
 export function amountOf(order) {
   const { quantity, quote } = instrument(order.symbol);
+  if (order.closesPosition) return 'the position';
   if (!order.refusal) return exact(order.quantity, quantity);
   const money = sentValue(order, 'quoteOrderQty');
   return sentValue(order, 'quantity') || sentValue(order, 'newQty') || (money && `${money} ${quote}`);
@@ -71,17 +86,18 @@ export function amountOf(order) {
 
 /** @param {Order} order @param {'price' | 'stopPrice'} name */
 function anyPrice(order, name) {
-  if (order.refusal) return sentValue(order, name);
+  if (order.refusal) return order[name] && (sentValue(order, name) || order[name]);
   return Number(order[name]) ? exact(order[name], instrument(order.symbol).price) : '';
 }
 
 /** @param {Order} order */
 export const priceOf = (order) =>
-  anyPrice(order, 'price') || (MARKET_TYPES.includes(order.type) ? 'market' : '');
+  anyPrice(order, 'price') || (MARKET_TYPES.test(order.type) ? 'market' : '');
 
 /** The filled part in whole percent, rounded down. @param {Order} order */
-export function filledOf({ filled, quantity, refusal }) {
-  if (refusal) return '';
+export function filledOf({ id, isAlgo, filled, quantity }) {
+  // The fills of a conditional order are those of the order that it places.
+  if (!id || isAlgo) return '';
   // The addend makes up for the error of a binary fraction, as in 0.29 * 100.
   const percent = Number(filled) ? Math.floor((Number(filled) / Number(quantity)) * 100 + 1e-11) : 0;
   return Number(filled) && !percent ? '< 1 %' : `${percent} %`;
@@ -98,20 +114,31 @@ export function stopOf(order) {
   return [anyPrice(order, 'stopPrice'), trailing].filter(Boolean).join(', ');
 }
 
-/** Why an order is in its state, derived from data that is already loaded. @param {Order} order */
+/**
+ * The figures of the check that has rejected an order, with the web UI's names for statuses and wallets.
+ * @param {any} life its audit trail
+ * @returns {[string, string][]}
+ */
+export function failedValues(life) {
+  const { contract, quote } = instrument(life?.symbol);
+  return Object.entries(life?.checks.failed?.values ?? {}).map(([term, value]) => {
+    const text = String(value);
+    return [term, text === contract?.wallet ? quote : exact(labelOf(text))];
+  });
+}
+
+/** The state of an order in words. Why one was rejected or closed, only the exchange says. @param {Order} order */
 export function reasonOf(order) {
-  if (order.refusal) return order.reason;
+  if (order.status === 'UNKNOWN') return 'no response, so it may have been placed; asking the exchange';
+  if (order.status === 'NOT_PLACED') return 'no response, and the exchange has no such order';
+  if (order.placedId) return `placed order ${order.placedId}`;
   // The order may be older than the symbol's tick.
   const price = Math.max(instrument(order.symbol).price, placesOf(order.price), placesOf(order.stopPrice));
   if (order.status === 'FILLED') {
     const average = Number(order.quote) / Number(order.filled);
     return `at ${grouped(average.toFixed(price), price)} on average`;
   }
-  if (order.status === 'CANCELED') return 'canceled on request';
-  if (!isOpen(order)) {
-    const reason = (order.reason || 'no matching order').toLowerCase().replaceAll('_', ' ');
-    return reason.replace(/\b(oco|oto|ioc|fok)\b/g, (it) => it.toUpperCase());
-  }
+  if (!isOpen(order)) return order.figures ? `${order.reason}: ${order.figures}` : order.reason;
   if (!order.isWorking) return order.timeInForce === 'CLS' ? 'waits for the closing auction' : waitingFor(order);
   if (instrument(order.symbol).status.endsWith('AUCTION')) return 'waits for the end of the auction';
   const [side, name] =
@@ -131,5 +158,5 @@ function waitingFor(order) {
     ? `trailing stop of ${percentOf(order.trailingDelta)}${at && ` from ${at}`}`
     : at && `stop at ${at}`;
   const state = order.status === 'PENDING_NEW' ? "waits for the list's first order to fill" : 'not triggered';
-  return stop ? `${stop}, ${state}` : state;
+  return stop ? `${stop}${order.isOnMark ? ' of the mark price' : ''}, ${state}` : state;
 }

@@ -1,6 +1,6 @@
 // The orders, order lists and rejected requests of the selected account.
-import { emit, on } from './base.js';
-import { brokenFilter, reloadFilters } from './filters.js';
+import { emit, on, sleep } from './base.js';
+import { filterFigures, reloadFilters } from './filters.js';
 import { ApiError, accountCall, admin } from './net.js';
 import { S, symbolsLoaded } from './state.js';
 
@@ -12,6 +12,13 @@ const KEPT = 400;
 const SYMBOLS_AT_ONCE = 12;
 /** The number of acknowledged orders that are queried again after a reconnect. */
 const ACKNOWLEDGED = 50;
+/** The most reasons that one request returns. That of a conditional order needs a search in the log, so there are fewer. */
+const REASONS_AT_ONCE = { orders: 500, trails: 5 };
+const REASON_PAUSE_MS = 500;
+/** The event of an order can arrive before the admin API knows it. */
+const REASON_ATTEMPTS = 3;
+/** The start of the client order ids that the form sends. */
+export const OWN_PREFIX = 'web-';
 
 /** @type {Map<string, Order>} */
 const orders = new Map();
@@ -28,9 +35,19 @@ let openOrders = [];
 export const open = () => openOrders;
 /** @param {string | number} key */
 export const find = (key) => orders.get(String(key));
+/** The row of a client order id. @param {string} name */
+export const findByName = (name) => rows().find((order) => order.name === name);
+
+/** Orders of the form that got no response, and have no row from the exchange. @type {Map<Order, string>} with their accounts */
+export const unconfirmed = new Map();
+
+const rows = () => [...orders.values(), ...[...unconfirmed.keys()].filter((order) => unconfirmed.get(order) === S.account)];
+
+/** @param {Order} order */
+const mayBeOpen = (order) => isOpen(order) || order.status === 'UNKNOWN';
 /** Open orders first, then the newest first. */
 export const sorted = () =>
-  [...orders.values()].sort((a, b) => Number(isOpen(b)) - Number(isOpen(a)) || b.time - a.time);
+  rows().sort((one, other) => Number(mayBeOpen(other)) - Number(mayBeOpen(one)) || other.time - one.time);
 /** The name of an order's list, such as "OCO 7"; empty if it has none. @param {Order} order */
 export const listOf = ({ list }) => (list < 0 ? '' : `${lists.get(list) ?? 'list'}\u00a0${list}`);
 
@@ -59,28 +76,76 @@ export const BLANK = {
 /** Orders acknowledged to this tab, and how many of them the exchange has lost. */
 export const acknowledged = { ids: /** @type {[string, number][]} */ ([]), asked: 0, lost: 0 };
 
-function changed() {
+export function changed() {
   if (orders.size > KEPT) {
     const closed = [...orders.values()].filter((it) => !isOpen(it)).sort((a, b) => a.time - b.time);
     for (const it of closed.slice(0, orders.size - KEPT)) orders.delete(it.key);
     const used = new Set([...orders.values()].map((it) => it.list));
     for (const id of lists.keys()) if (!used.has(id)) lists.delete(id);
   }
+  for (const sent of unconfirmed.keys()) {
+    if ([...orders.values()].some(({ name }) => name === sent.name)) unconfirmed.delete(sent);
+  }
   openOrders = [...orders.values()].filter(isOpen);
   emit('orders', null);
+  void loadReasons();
+}
+
+/** How often the reason of each row was requested. @type {WeakMap<Order, number>} */
+const attempts = new WeakMap();
+let isLoadingReasons = false;
+
+/** @param {Order} order */
+const lacksReason = (order) =>
+  !order.reason && /^(CANCELED|EXPIRED|REJECTED)/.test(order.status) && (attempts.get(order) ?? 0) < REASON_ATTEMPTS;
+
+/** Only its audit trail says how a stop has ended, or what an auction has left. @param {Order} order */
+const needsTrail = ({ isAlgo, status, timeInForce }) => isAlgo || (status === 'EXPIRED' && ['OPG', 'CLS'].includes(timeInForce));
+
+/** Loads why orders were closed. Binance's events and responses cannot say that. */
+async function loadReasons() {
+  if (isLoadingReasons) return;
+  isLoadingReasons = true;
+  while (S.isOperator && S.isLive && [...orders.values()].some(lacksReason)) {
+    const lacking = sorted().filter(lacksReason);
+    const traced = lacking.filter(needsTrail).slice(0, REASONS_AT_ONCE.trails);
+    // The short reason stays if an order's trail cannot be read.
+    const isDue = (/** @type {Order} */ order) => !order.isAlgo && (!needsTrail(order) || traced.includes(order));
+    const plain = lacking.filter(isDue).slice(0, REASONS_AT_ONCE.orders);
+    for (const order of new Set([...plain, ...traced])) attempts.set(order, (attempts.get(order) ?? 0) + 1);
+    const texts = plain.length ? await admin('reasons?orders=' + plain.map(({ id }) => id)).catch(() => ({})) : {};
+    for (const order of plain) order.reason = texts[order.id] ?? '';
+    for (const order of traced) {
+      const trail = await admin(`orders/${order.id}/life`).catch(() => null);
+      const { status, whyNotFilled, steps } = trail?.orders[0] ?? {};
+      // For one that was never triggered, `whyNotFilled` is about the price and not about its end.
+      if (status !== order.status) continue;
+      if (order.isAlgo) {
+        // The last step is the status, and then the reason if one is known.
+        order.reason = status === 'REJECTED' ? whyNotFilled[0] : steps.at(-1).text.replace(/^(canceled|expired): /, '');
+      } else {
+        order.reason = steps.findLast((/** @type {any} */ step) => step.what === 'uncross')?.text ?? whyNotFilled[0];
+      }
+    }
+    emit('orders', null);
+    await sleep(REASON_PAUSE_MS);
+  }
+  isLoadingReasons = false;
 }
 
 /** Stores an order given in the format of an API response. @param {any} it */
-function storeOrder(it) {
+export function storeOrder(it) {
   const key = String(it.orderId);
   orders.set(key, {
     key,
     id: it.orderId,
+    ...it.algo,
     name: it.clientOrderId,
     symbol: it.symbol,
     side: it.side,
     type: it.type,
     timeInForce: it.validity ?? it.timeInForce,
+    expireDate: it.expireDate,
     price: it.price,
     stopPrice: it.stopPrice,
     trailingDelta: String(it.trailingDelta ?? ''),
@@ -91,33 +156,44 @@ function storeOrder(it) {
     quote: it.cummulativeQuoteQty,
     status: it.status,
     time: it.time,
-    reason: it.expiryReason ?? '',
+    reason: '',
   });
 }
 
 /** The API calls an OTOCO list OTO too. @param {number} id @param {string} kind @param {unknown[]} legs */
 const storeList = (id, kind, legs) => lists.set(id, legs.length > 2 ? 'OTOCO' : kind);
 
+/** In its API a contract has the name of a spot symbol. @param {Refusal} refusal */
+function symbolOf({ asked: { symbol = '' }, isFutures }) {
+  if (!isFutures || S.instruments.get(symbol)?.contract) return symbol;
+  const listed = [...S.instruments.values()].find(({ contract }) => contract?.name === symbol.toUpperCase());
+  return listed?.symbol ?? `${symbol} Perp`;
+}
+
 /** @param {Refusal} it */
 function storeRejection(it) {
   if (it.account !== S.account && it.account !== null) return;
   const { asked } = it;
+  // The web UI asks for an order whose outcome is unknown. That is no request of the user.
+  if (it.method.endsWith('.status') && asked.clientOrderId?.startsWith(OWN_PREFIX)) return;
+  const isConditional = it.method === 'algoOrder.place' && it.check;
   const key = 'refusal ' + it.number;
   orders.set(key, {
     ...BLANK,
     key,
     name: asked.clientOrderId ?? '',
-    symbol: asked.symbol ?? '',
+    symbol: symbolOf(it),
     side: asked.side ?? '',
-    type: asked.type ?? '',
+    type: isConditional ? `CONDITIONAL_${asked.type}` : (asked.type ?? ''),
     timeInForce: asked.timeInForce ?? '',
     price: asked.price ?? '',
-    stopPrice: asked.stopPrice ?? '',
+    stopPrice: asked.stopPrice ?? asked.triggerPrice ?? '',
     trailingDelta: asked.trailingDelta ?? '',
     quantity: asked.quantity ?? asked.newQty ?? '',
     status: 'REFUSED',
     time: it.E,
-    reason: brokenFilter(it) || it.msg.replace(/\.$/, ''),
+    reason: it.text,
+    figures: filterFigures(it),
     refusal: it,
   });
 }
@@ -178,13 +254,33 @@ export function acknowledge(symbol, id) {
   if (acknowledged.ids.length > ACKNOWLEDGED) acknowledged.ids.shift();
 }
 
-on('who', () => {
+let hasLoadFailed = false;
+
+function loadAll() {
+  hasLoadFailed = false;
+  if (S.isOperator) Promise.all([load(), verifyAcknowledged()]).catch(() => (hasLoadFailed = true));
+}
+
+function forget() {
   isLoaded = false;
   orders.clear();
   lists.clear();
   changed();
-  // After a failure they are loaded again when the connection is back.
-  if (S.isOperator) Promise.all([load(), verifyAcknowledged()]).catch(() => {});
+}
+
+on('who', () => {
+  forget();
+  loadAll();
+});
+on('account', () => {
+  acknowledged.ids.length = 0;
+  forget();
+});
+// A node that is not current rejects queries, although its connections stay open.
+on('state', ({ staleness }) => hasLoadFailed && !staleness && loadAll());
+on('algo', (order) => {
+  storeOrder({ ...order, time: find(order.orderId)?.time ?? order.time });
+  changed();
 });
 
 on('user', (it) => {
@@ -211,19 +307,36 @@ on('user', (it) => {
     cummulativeQuoteQty: it.Z,
     status: it.X,
     time: before?.time ?? it.O ?? it.T,
-    expiryReason: it.eR,
+    expireDate: it.expireDate,
   });
   changed();
 });
 
 on('refusal', async (it) => {
+  await symbolsLoaded;
   if (it.account === S.account) await reloadFilters(it);
   storeRejection(it);
   changed();
 });
 
-/** Cancels every open order of the account. */
-export async function cancelAll() {
-  const symbols = [...new Set(openOrders.map((it) => it.symbol))];
-  await Promise.allSettled(symbols.map((symbol) => accountCall('openOrders.cancelAll', { symbol })));
+/** @param {Promise<unknown>[]} requests */
+async function reportCancels(requests) {
+  const results = await Promise.allSettled(requests);
+  emit('canceled', results.find((result) => result.status === 'rejected')?.reason ?? null);
+}
+
+/** @param {Order} order */
+export function cancel({ symbol, id, isAlgo }) {
+  const request = isAlgo ? accountCall('algoOrder.cancel', { algoId: id }) : accountCall('order.cancel', { symbol, orderId: id });
+  return reportCancels([request]);
+}
+
+/** Cancels every open order of the account. The conditional orders of a contract have a request of their own. */
+export function cancelAll() {
+  /** @param {string} method @param {Order[]} listed */
+  const send = (method, listed) => [...new Set(listed.map(({ symbol }) => symbol))].map((symbol) => accountCall(method, { symbol }));
+  return reportCancels([
+    ...send('openAlgoOrders.cancelAll', openOrders.filter(({ isAlgo }) => isAlgo)),
+    ...send('openOrders.cancelAll', openOrders.filter(({ isAlgo }) => !isAlgo)),
+  ]);
 }

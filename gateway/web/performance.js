@@ -1,7 +1,7 @@
 // The profit and loss of the selected account: one figure above its balances, and all in the Orders view.
 import { $, emit, exact, fill, grouped, h, on, set, setAttr, signed } from './base.js';
-import { admin } from './net.js';
-import { S, instrument } from './state.js';
+import { ApiError, admin } from './net.js';
+import { S, instrument, marketOf } from './state.js';
 
 /** The pause between two requests. After a slow one it is `SLOW_FACTOR` times what that took. */
 const PAUSE_MS = 1000;
@@ -73,7 +73,7 @@ const NAMED_MAX = 5;
 /** @param {{ symbol: string, source: string }[]} traded */
 function priceSources(traded) {
   const texts = [...new Set(traded.map(({ source }) => source))].map((source) => {
-    const symbols = [...new Set(traded.filter((entry) => entry.source === source).map(({ symbol }) => symbol))];
+    const symbols = [...new Set(traded.filter((entry) => entry.source === source).map(({ symbol }) => marketOf(symbol)))];
     return `${source} (${symbols.length > NAMED_MAX ? `${symbols.length} symbols` : symbols.join(', ')})`;
   });
   return texts.length ? `Prices: ${texts.join('; ')}.` : '';
@@ -84,12 +84,13 @@ function show(result, error = '') {
   emit('performance', result);
   $('profit').hidden = !result;
   $('performance').hidden = !S.isOperator;
-  const [figures, { contract }] = [{ ...result, ...result?.futures }, instrument()];
+  const [figures, { contract, quote }] = [{ ...result, ...result?.futures }, instrument()];
   figures.impact = figures.impactLow && [figures.impactLow, figures.impactHigh];
+  const hasNoImpact = figures.impact ? !/[1-9]/.test(cost(figures.impactHigh)) : !figures.symbols?.length;
   set(warnings, figures.sizeWarnings?.join(' ') ?? '');
   warnings.hidden = !warnings.textContent;
   const hasShortSales = 'borrowFees' in figures;
-  const hidden = [...(contract ? ONLY_SPOT : ONLY_FUTURES), ...(hasShortSales ? [] : ONLY_SHORT_SALES)];
+  const hidden = [...(contract ? ONLY_SPOT : ONLY_FUTURES), ...(hasShortSales ? [] : ONLY_SHORT_SALES), hasNoImpact && 'impact'];
   setAttr(list, 'data-short-sales', hasShortSales);
   FIGURES.forEach(([field, , format], index) => {
     set(values[index], figures[field] == null ? '\u2013' : format(figures[field]));
@@ -98,12 +99,12 @@ function show(result, error = '') {
   const meaning = contract
     ? 'They cover all contracts of this futures wallet, at their mark prices.'
     : 'Holdings profit is what the balances would have made without any trade.';
-  set(note, result ? `Amounts are in ${result.quote}. ${meaning} ${priceSources(result.symbols)}` : error);
+  set(note, result ? `Amounts are in ${quote}. ${meaning} ${priceSources(result.symbols)}` : error);
   if (!result) return;
   const profit = Number(result.tradingProfit);
   const side = profit > 0 ? 'buy' : profit < 0 ? 'sell' : '';
   for (const element of [$('profit').lastChild, values[0]]) {
-    set(element, `${gain(result.tradingProfit)} ${result.quote}`);
+    set(element, `${gain(result.tradingProfit)} ${quote}`);
     setAttr(element, 'data-side', side);
   }
 }
@@ -125,7 +126,7 @@ async function load() {
   dueAt = Infinity;
   const [result, error] = await admin(wanted.path).then(
     (it) => [it, ''],
-    (it) => [null, `Profit and loss is not available: ${it.message}`],
+    (it) => [null, `Profit and loss is not available: ${it instanceof ApiError ? it.message : 'no response'}`],
   );
   const took = performance.now() - began;
   dueAt = performance.now() + Math.max(PAUSE_MS, took * SLOW_FACTOR);
@@ -142,6 +143,5 @@ function reset() {
   void load();
 }
 
-on('who', reset);
-on('symbol', reset);
+on(['who', 'symbol'], reset);
 on('state', () => document.hidden || void load());

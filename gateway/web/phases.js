@@ -126,7 +126,5 @@ function drawStatus() {
   drawOpening();
 }
 
-on('state', drawStatus);
-on('symbol', drawStatus);
-on('who', drawStatus);
+on(['state', 'symbol', 'who'], drawStatus);
 on('rows', drawAuction);

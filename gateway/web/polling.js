@@ -1,6 +1,6 @@
 // A fast recording produces more messages than a browser can read. While it does, the web UI leaves the
 // market streams and polls instead.
-import { on } from './base.js';
+import { on, sleep } from './base.js';
 import { loadBook } from './book.js';
 import { loadCandles } from './candles.js';
 import { loadTickers, loadTrades } from './market.js';
@@ -39,7 +39,7 @@ async function poll() {
     if (S.isLive && !S.isFrozen) {
       await Promise.allSettled([loadBook(), loadTrades(true), loadTickers(), loadCandles()]);
     }
-    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+    await sleep(POLL_MS);
   }
   isRunning = false;
 }

@@ -1,5 +1,5 @@
-// The selected account's futures wallet, positions and conditional orders.
-import { $, draw, emit, exact, fill, grouped, h, on, set, setAttr, signed, throttle } from './base.js';
+// The selected account's futures wallet and positions.
+import { $, draw, emit, exact, fill, grouped, h, on, oneAtATime, set, setAttr, signed, throttle } from './base.js';
 import { contractOf, futuresCall, stored } from './futures-net.js';
 import { choose } from './market.js';
 import { S, instrument } from './state.js';
@@ -10,36 +10,24 @@ export const F = {
   account: null,
   /** @type {any[]} */
   positions: [],
-  /** @type {any[]} */
-  algos: [],
 };
 
 /** The leverage and margin type of a contract, once for each position side. @param {string} [name] */
 export const settingsOf = (name) =>
   /** @type {any[]} */ (F.account?.positions ?? []).filter((it) => it.symbol === name);
 
-let [isLoading, isStale] = [false, false];
-
-/** Loads them, one request at a time. A change during a request causes one more. */
-export async function loadPositions() {
-  isStale = true;
-  if (isLoading) return;
-  isLoading = true;
-  while (isStale && S.isOperator && S.isLive) {
-    isStale = false;
-    const { account } = S;
-    const methods = ['account.status', 'v2/account.position', 'openAlgoOrders.status'];
-    // After a failure they are loaded again with the next status.
-    const responses = await Promise.all(methods.map((it) => futuresCall(it))).catch(() => null);
-    if (!responses) F.account = null;
-    if (!responses || account !== S.account) continue;
-    const [status, positions, algos] = responses.map((it) => it.result);
-    Object.assign(F, { account: status, positions, algos });
-    draw(drawAll);
-    emit('margin', null);
-  }
-  isLoading = false;
-}
+export const loadPositions = oneAtATime(() => S.isOperator && S.isLive, async () => {
+  const { account } = S;
+  const methods = ['account.status', 'v2/account.position'];
+  // After a failure they are loaded again with the next status.
+  const responses = await Promise.all(methods.map((it) => futuresCall(it))).catch(() => null);
+  if (!responses) F.account = null;
+  if (!responses || account !== S.account) return;
+  const [status, positions] = responses.map((it) => it.result);
+  Object.assign(F, { account: status, positions });
+  draw(drawAll);
+  emit('margin', null);
+});
 
 /** @param {string} text */
 const money = (text) => grouped(text, 2).replace('-', '\u2212');
@@ -53,22 +41,21 @@ function table(name, headings) {
 /**
  * Writes the rows of a table. A row that can `act` has a button, and the elements stay, so the focus does too.
  * @param {HTMLTableElement} to
- * @param {{ texts: string[], side?: string, act?: (button: HTMLElement) => void }[]} rows
- * @param {number} [buttonColumn]
+ * @param {{ texts: string[], side?: string, act?: () => void }[]} rows
  */
-function write(to, rows, buttonColumn = 0) {
+function write(to, rows) {
   const body = /** @type {HTMLTableSectionElement} */ (to.tBodies[0]);
   to.hidden = !rows.length;
   while (body.rows.length > rows.length) body.deleteRow(-1);
   rows.forEach(({ texts, side = '', act }, index) => {
     if (!body.rows[index]) {
-      const content = (/** @type {number} */ column) => h(act && column === buttonColumn ? 'button' : 'span');
+      const content = (/** @type {number} */ column) => h(act && !column ? 'button' : 'span');
       const cells = texts.map((_, at) => (at ? h('td', {}, content(at)) : h('th', { scope: 'row' }, content(at))));
       body.append(h('tr', {}, cells));
     }
     const row = /** @type {HTMLTableRowElement} */ (body.rows[index]);
     const button = row.querySelector('button');
-    if (button) button.onclick = () => act?.(button);
+    if (button) button.onclick = () => act?.();
     setAttr(row, 'data-side', side);
     texts.forEach((text, column) => set(row.cells[column]?.firstElementChild, text));
   });
@@ -76,20 +63,8 @@ function write(to, rows, buttonColumn = 0) {
 
 const HEADINGS = ['Position', 'Amount', 'Unrealized', 'Entry', 'Liquidation', 'Mark', 'Margin', 'Maintenance', 'Type'];
 const positions = table('positions', HEADINGS);
-/** @type {Record<string, string>} */
-const ALGO_NAMES = {
-  STOP: 'Stop limit',
-  STOP_MARKET: 'Stop',
-  TAKE_PROFIT: 'Take-profit limit',
-  TAKE_PROFIT_MARKET: 'Take-profit',
-  TRAILING_STOP_MARKET: 'Trailing stop',
-};
-const ALGO_HEADINGS = ['Conditional order', 'Type', 'Amount', 'Trigger', 'Action'];
-/** One table for the Trade view, and one for the Orders view. */
-const [algos, allAlgos] = [table('algos', ALGO_HEADINGS), table('all-algos', ALGO_HEADINGS)];
-$('all-orders').before(h('div', { id: 'all-algos' }, allAlgos));
 const wallet = table('balances wallet', ['Futures wallet', '']);
-const box = h('div', { id: 'positions', role: 'region', tabindex: 0, 'aria-label': 'Positions' }, positions, algos);
+const box = h('div', { id: 'positions', role: 'region', tabindex: 0, 'aria-label': 'Positions' }, positions);
 $('mine').parentElement.prepend(box);
 $('balances').prepend(wallet);
 
@@ -112,35 +87,15 @@ function positionRow(it) {
 }
 
 /** @param {any} it */
-function algoRow(it) {
-  const { base, price, quantity } = instrument(stored(it.symbol));
-  const limit = Number(it.price) ? ` at ${exact(it.price, price)}` : '';
-  const by = it.workingType === 'MARK_PRICE' ? 'mark' : 'last';
-  const texts = [
-    `${it.side === 'BUY' ? 'Buy' : 'Sell'} ${base} Perp`,
-    ALGO_NAMES[it.orderType] + limit,
-    it.closePosition ? 'the position' : exact(it.quantity, quantity),
-    `${by} ${Number(it.callbackRate) ? `${it.callbackRate} % back` : exact(it.triggerPrice, price)}`,
-    'Cancel',
-  ];
-  const act = (/** @type {HTMLElement} */ button) =>
-    void futuresCall('algoOrder.cancel', { algoId: it.algoId }).catch((error) => set(button, error.message));
-  return { texts, side: it.side.toLowerCase(), act };
-}
-
-/** @param {any} it */
 const isSelected = (it) => it.symbol === contractOf()?.name;
 
 /** @type {Futures['levels']} */
 export function levels() {
-  const ofPositions = F.positions.filter(isSelected).flatMap((it) => [
+  const prices = F.positions.filter(isSelected).flatMap((it) => [
     { price: Number(it.entryPrice), name: 'entry', colour: 'ink2' },
     { price: Number(it.liquidationPrice), name: 'liquidation', colour: 'sell' },
   ]);
-  const triggers = F.algos.filter(isSelected).map(({ triggerPrice, orderType, side }) => {
-    return { price: Number(triggerPrice), name: `${ALGO_NAMES[orderType]}`.toLowerCase(), colour: side.toLowerCase() };
-  });
-  return [...ofPositions, ...triggers].filter((it) => it.price > 0);
+  return prices.filter(({ price }) => price > 0);
 }
 
 /** On a phone, the table of positions is far below the price. */
@@ -155,9 +110,8 @@ function drawSummary() {
 
 function drawAll() {
   write(positions, F.positions.filter((it) => Number(it.positionAmt)).map(positionRow));
-  for (const it of [algos, allAlgos]) write(it, F.algos.map(algoRow), ALGO_HEADINGS.length - 1);
   drawSummary();
-  box.hidden = Boolean(positions.hidden && algos.hidden);
+  box.hidden = positions.hidden;
   const asset = contractOf() && F.account?.assets.find((/** @type {any} */ it) => it.asset === instrument().quote);
   const rows = asset && [
     ['Balance', money(asset.walletBalance)],
@@ -177,7 +131,7 @@ on('state', () => {
 });
 on('symbol', () => draw(drawAll));
 on('who', () => {
-  Object.assign(F, { account: null, positions: [], algos: [] });
+  Object.assign(F, { account: null, positions: [] });
   draw(drawAll);
   void loadPositions();
 });

@@ -1,14 +1,15 @@
 // The operator's buttons that move a generated price.
-import { $, fill, h, on, set } from './base.js';
+import { $, attempt, fill, h, on, set } from './base.js';
 import { admin } from './net.js';
 import { S } from './state.js';
 
 const PERCENTAGES = [-5, -1, 1, 5];
 
 const errorText = h('span', { class: 'warn', role: 'status' });
+/** @type {HTMLButtonElement[]} */
 const buttons = PERCENTAGES.map((percent) => {
   const label = `${percent > 0 ? '+' : '\u2212'}${Math.abs(percent)} %`;
-  return h('button', { class: 'small', onclick: () => move(percent) }, label);
+  return h('button', { class: 'small', onclick: () => attempt(errorText, () => move(percent), buttons) }, label);
 });
 fill($('price-move'), errorText, h('span', { class: 'dim' }, 'Move the price'), ...buttons);
 
@@ -22,15 +23,8 @@ async function generatedPrice() {
 /** @param {number} percent */
 async function move(percent) {
   const { symbol } = S;
-  set(errorText, '');
-  for (const button of buttons) button.toggleAttribute('disabled', true);
-  try {
-    const price = (Number(await generatedPrice()) * (1 + percent / 100)).toFixed(8);
-    await admin(`instruments/${symbol}/move`, { method: 'POST', body: { price } });
-  } catch (error) {
-    set(errorText, error instanceof Error ? error.message : '');
-  }
-  for (const button of buttons) button.toggleAttribute('disabled', false);
+  const price = (Number(await generatedPrice()) * (1 + percent / 100)).toFixed(8);
+  await admin(`instruments/${symbol}/move`, { method: 'POST', body: { price } });
 }
 
 async function show() {
@@ -38,5 +32,4 @@ async function show() {
   $('price-move').hidden = !price;
   set(errorText, '');
 }
-on('symbol', show);
-on('who', show);
+on(['symbol', 'who'], show);

@@ -16,7 +16,6 @@ async function describe() {
   if (symbol === S.symbol) set($('price-source'), own.source ? `Prices: ${own.source}` : '');
 }
 
-on('symbol', () => describe().catch(() => {}));
-on('state', () => describe().catch(() => {}));
+on(['symbol', 'state'], () => describe().catch(() => {}));
 // The exchange may have been restarted with other mirrors.
 on('who', () => (described = ''));

@@ -2,7 +2,7 @@
 import { loadAccounts } from './accounts.js';
 import { fill, h, on, set } from './base.js';
 import { addRule, rules } from './faults.js';
-import { S } from './state.js';
+import { S, marketOf } from './state.js';
 
 /** When a rule acts. @type {Record<string, object>} */
 const WHEN = {
@@ -60,15 +60,31 @@ const name = h('input', { name: 'rule', required: true, spellcheck: 'false' });
 const json = h('textarea', { name: 'json', rows: 7, spellcheck: 'false', 'aria-label': 'The rule as JSON' });
 const result = h('p', { class: 'result', role: 'status' });
 
+/** The user has typed the name. */
+let isOwnName = false;
+let isSending = false;
+
 const selected = () => TEMPLATES.find(([it]) => it === template.value);
 
-function writeJson() {
-  const scope = { account: account.value || undefined, symbol: symbol.value || undefined };
-  json.value = JSON.stringify({ ...selected()?.[3], ...WHEN[when.value], ...scope }, null, 2);
+/** Changes only these fields of the JSON, so that the user's edits stay. @param {object} fields undefined removes one */
+function changeJson(fields) {
+  try {
+    json.value = JSON.stringify({ ...JSON.parse(json.value), ...fields }, null, 2);
+  } catch (error) {
+    showFailure(error);
+  }
+}
+
+/** @param {unknown} error */
+function showFailure(error) {
+  const { message } = /** @type {Error} */ (error);
+  result.dataset.is = 'bad';
+  set(result, error instanceof SyntaxError ? `The rule is not valid JSON: ${message}` : message);
 }
 
 /** Suggests a name that no rule has, because a rule replaces the one of the same name. */
 function suggestName() {
+  isOwnName = false;
   name.value = template.value;
   for (let count = 2; rules?.some((it) => it.name === name.value); count += 1) {
     name.value = `${template.value}-${count}`;
@@ -77,13 +93,16 @@ function suggestName() {
 
 function applyTemplate() {
   when.value = selected()?.[2] ?? '';
-  suggestName();
-  writeJson();
+  if (!isOwnName) suggestName();
+  const scope = { account: account.value || undefined, symbol: symbol.value || undefined };
+  json.value = JSON.stringify({ ...selected()?.[3], ...WHEN[when.value], ...scope }, null, 2);
 }
 
 /** @param {Event} event */
 async function submit(event) {
   event.preventDefault();
+  if (isSending) return;
+  isSending = true;
   const wanted = name.value.trim();
   const isKnown = rules?.some((it) => it.name === wanted);
   // The previous result must not pass for the result of this request.
@@ -93,20 +112,21 @@ async function submit(event) {
     if (/^\.{0,2}$/.test(wanted)) throw new Error('Enter a name with a letter or a digit.');
     await addRule(wanted, JSON.parse(json.value));
     result.dataset.is = 'good';
-    set(result, `${isKnown ? 'Replaced' : 'Added'} the rule ${wanted}.`);
+    set(result, `${isKnown ? 'Replaced' : 'Added'} the rule ${wanted}.${S.state?.nodes ? ' Each node counts its own hits.' : ''}`);
     suggestName();
   } catch (error) {
-    const { message } = /** @type {Error} */ (error);
-    result.dataset.is = 'bad';
-    set(result, error instanceof SyntaxError ? `The rule is not valid JSON: ${message}` : message);
+    showFailure(error);
   }
+  isSending = false;
 }
 
 export function ruleForm() {
   /** @param {string} label @param {HTMLElement} control */
   const field = (label, control) => h('label', { class: 'field' }, h('span', {}, label), control);
   template.onchange = applyTemplate;
-  for (const it of [when, account, symbol]) it.onchange = writeJson;
+  when.onchange = () => changeJson({ times: undefined, chance: undefined, for: undefined, ...WHEN[when.value] });
+  for (const select of [account, symbol]) select.onchange = () => changeJson({ [select.name]: select.value || undefined });
+  name.oninput = () => (isOwnName = true);
   applyTemplate();
   return h(
     'form',
@@ -124,11 +144,11 @@ export function ruleForm() {
 }
 
 /** Replaces the options of a selector, and keeps its value. @param {HTMLSelectElement} select @param {string[]} names */
-function offer(select, names) {
+function offer(select, names, labelOf = (/** @type {string} */ text) => text) {
   const { value } = select;
-  fill(select, option('', 'Any'), ...names.map((it) => option(it)));
+  fill(select, option('', 'Any'), ...names.map((text) => option(text, labelOf(text))));
   select.value = names.includes(value) ? value : '';
 }
 
 on('accounts', () => offer(account, S.accounts));
-on('symbol', () => offer(symbol, [...S.instruments.keys()]));
+on('symbol', () => offer(symbol, [...S.instruments.keys()], marketOf));

@@ -11,10 +11,8 @@ export const S = {
   instruments: new Map(),
   /** The operator's token. Without one the web UI is read-only. */
   token: /** @type {string | null} */ (null),
-  /** The token belongs to an earlier run of the exchange. */
-  isTokenExpired: false,
-  /** The exchange accepts no operator from this address, as behind a container's published port. */
-  isRemoteRejected: false,
+  /** Why the last login failed. @type {LoginFailure | null} */
+  loginFailure: null,
   account: sessionStorage.getItem('account') ?? 'demo-a',
   /** The names of all accounts, for the operator. */
   accounts: /** @type {string[]} */ ([]),
@@ -66,6 +64,13 @@ export const knownStocks = new Set();
 
 export const isStock = (symbol = S.symbol) => S.instruments.get(symbol)?.base === symbol || knownStocks.has(symbol);
 
+/** The market as people write it: "BTC/USDT", "BTC/USDT Perp", or the symbol of a stock. */
+export function marketOf(symbol = S.symbol) {
+  const { base, quote, contract } = instrument(symbol);
+  if (!quote || isStock(symbol)) return symbol;
+  return `${base}/${quote}${contract ? ' Perp' : ''}`;
+}
+
 /** The fields of an instrument that follow from its filters. @param {any[]} list as in exchangeInfo */
 export function filtersOf(list) {
   const filters = Object.fromEntries(list.map((it) => [it.filterType, it]));
@@ -74,6 +79,11 @@ export function filtersOf(list) {
     price: placesOf(filters.PRICE_FILTER?.tickSize ?? '0.01'),
     quantity: placesOf(filters.LOT_SIZE?.stepSize ?? '0.00001'),
   };
+}
+
+/** @param {any} listed a symbol of exchangeInfo @returns {Instrument} */
+export function instrumentOf({ symbol, baseAsset, quoteAsset, filters, status }) {
+  return { symbol, base: baseAsset, quote: quoteAsset, ...filtersOf(filters), status };
 }
 
 /** Resolves when `S.instruments` is filled. */

@@ -1,6 +1,6 @@
 // The selected account as a stock broker shows it. While a stock is selected, it replaces the balances.
 // The exchange computes every figure: the margin as its engine does, and the profit as its reports do.
-import { $, draw, emit, exact, grouped, h, on, set, setAttr } from './base.js';
+import { $, draw, emit, exact, grouped, h, on, oneAtATime, set, setAttr } from './base.js';
 import { admin } from './net.js';
 import { S, instrument, isStock, knownStocks } from './state.js';
 
@@ -31,9 +31,6 @@ export const shares = (quantity) => (quantity.startsWith('-') ? '\u2212' : '') +
 
 // ---- Loading
 
-let isLoading = false;
-let isStale = false;
-
 async function findStocks() {
   if (!S.isOperator) return;
   /** @type {{ symbol: string, isStock?: boolean }[]} */
@@ -41,24 +38,16 @@ async function findStocks() {
   for (const listed of instruments) if (listed.isStock) knownStocks.add(listed.symbol);
 }
 
-/** Sends one request at a time. A call during a request causes one more. */
-async function load() {
-  isStale = true;
-  if (isLoading) return;
-  isLoading = true;
-  while (isStale && S.isOperator && S.isLive && isStock()) {
-    isStale = false;
-    loaded.time = performance.now();
-    loaded.sequence = S.state?.sequence ?? 0;
-    const name = S.account;
-    const [response, error] = await admin(`accounts/${encodeURIComponent(name)}/stocks`).then(
-      (result) => [result, ''],
-      ({ message }) => [[], `The account is not available: ${message}`],
-    );
-    if (name === S.account) show(response, error);
-  }
-  isLoading = false;
-}
+const load = oneAtATime(() => S.isOperator && S.isLive && isStock(), async () => {
+  loaded.time = performance.now();
+  loaded.sequence = S.state?.sequence ?? 0;
+  const name = S.account;
+  const [response, error] = await admin(`accounts/${encodeURIComponent(name)}/stocks`).then(
+    (result) => [result, ''],
+    ({ message }) => [[], `The account is not available: ${message}`],
+  );
+  if (name === S.account) show(response, error);
+});
 
 /** @param {StockAccount[]} response */
 function show(response, error = '') {

@@ -1,10 +1,11 @@
 // The test order form. It shows the request that a bot would send, and the response.
-import { $, draw, fill, grouped, h, on, set, setAttr, trimmed } from './base.js';
-import { statusLabel } from './order-text.js';
-import { acknowledge } from './orders.js';
-import { ApiError, accountCall, get } from './net.js';
+import { $, draw, fill, grouped, h, isDecimal, on, sentence, set, setAttr, trimmed } from './base.js';
+import { failedValues, reasonOf, statusLabel } from './order-text.js';
+import { acknowledge, find, findByName, isOpen } from './orders.js';
+import { ApiError, admin, get } from './net.js';
 import { M, S, instrument } from './state.js';
 import { money, selectedPosition, shares, stockAccount } from './stock-account.js';
+import { newName, place as placeOrder } from './unconfirmed.js';
 
 /** The approximate notional of the default order. */
 const DEFAULT_NOTIONAL = 1000;
@@ -15,6 +16,14 @@ const ORDER_REJECTED = -2010;
 
 const form = /** @type {HTMLFormElement} */ ($('ticket'));
 const fields = /** @type {Fields} */ (/** @type {unknown} */ (form.elements));
+
+/** @typedef {{ name: string, key?: string, took: number | undefined, detail: string | null }} SentOrder */
+
+/** The last order of the form, whose state the message follows. @type {SentOrder | null} */
+let sent = null;
+let isSending = false;
+/** The user has typed the price, or taken it from the book, so it does not follow the side. */
+let isOwnPrice = false;
 
 const isStop = () => fields.type.value === 'STOP_LOSS';
 
@@ -46,9 +55,14 @@ function orderParams() {
 function actionLabel() {
   const amount = `${fields.quantity.value || '0'} ${instrument().base}`;
   if (fields.side.value === 'BUY') return `Buy ${amount}`;
-  const owned = Math.max(Number(selectedPosition()?.quantity ?? 0), 0);
-  if (!stockAccount()?.shortSales || !(Number(fields.quantity.value) > owned)) return `Sell ${amount}`;
-  return owned ? `Sell ${amount}, partly short` : `Sell ${amount} short`;
+  if (!stockAccount()?.shortSales || !(Number(fields.quantity.value) > freeShares())) return `Sell ${amount}`;
+  return freeShares() ? `Sell ${amount}, partly short` : `Sell ${amount} short`;
+}
+
+/** The shares of the selected stock that no open order holds. */
+function freeShares() {
+  const { quantity = 0, locked = 0 } = selectedPosition() ?? {};
+  return Math.max(Number(quantity) - Number(locked), 0);
 }
 
 /** The limit of a stock account that an order exceeds; empty if there is none. @param {Record<string, string>} order */
@@ -57,7 +71,7 @@ function exceededLimit({ symbol, side, quantity, price, stopPrice }) {
   if (!account || symbol !== S.symbol) return '';
   const position = selectedPosition();
   if (side === 'SELL' && !account.shortSales) {
-    const free = Number(position?.quantity ?? 0) - Number(position?.locked ?? 0);
+    const free = freeShares();
     return Number(quantity) > free ? `Free shares: ${shares(free.toFixed(instrument().quantity))}. The account may not sell short.` : '';
   }
   const closable = Math.max(Number(position?.quantity ?? 0) * (side === 'SELL' ? 1 : -1), 0);
@@ -86,6 +100,7 @@ function drawTicket() {
   for (const it of form.querySelectorAll('input, button')) {
     /** @type {HTMLInputElement} */ (it).disabled = !S.isOperator || (it === fields.price && isMarket);
   }
+  drawSent();
   // Do not overwrite a response that is being shown.
   const { is } = $('result').dataset;
   const isNotTrading = S.isOperator && status !== 'TRADING' && !status.endsWith('AUCTION');
@@ -100,6 +115,14 @@ function drawTicket() {
  * @param {string} [rest]
  */
 export function showMessage(kind, first = '', rest = '') {
+  sent = null;
+  writeMessage(kind, first, rest);
+}
+
+/** @param {string} kind @param {string} first @param {string} rest */
+function writeMessage(kind, first, rest) {
+  // A screen reader repeats a status whenever it is written.
+  if ($('result').dataset.is === kind && $('result').textContent === first + rest) return;
   $('result').dataset.is = kind;
   fill($('result'), first && h('b', {}, first), rest);
 }
@@ -120,12 +143,14 @@ function place(where) {
   const tick = Number(filters.PRICE_FILTER?.tickSize) || 10 ** -price;
   const ticks = Math.round((isStop() ? other * (isBuy ? 1.01 : 0.99) : to) / tick);
   fields.price.value = (ticks * tick).toFixed(price);
+  isOwnPrice = false;
   draw(drawTicket);
 }
 
 /** Fills in a price that passes the filters, even if the symbol has no trades. What the user enters meanwhile stays. */
 async function begin() {
   fields.price.value = '';
+  isOwnPrice = false;
   const [{ symbol }, before] = [S, fields.quantity.value];
   const { price } = await get('/api/v3/avgPrice?symbol=' + symbol);
   if (symbol !== S.symbol) return;
@@ -139,33 +164,74 @@ async function begin() {
   draw(drawTicket);
 }
 
-async function send() {
-  const order = orderParams();
-  try {
-    const { result, took } = await accountCall('order.place', order);
-    if (result.orderId) acknowledge(order.symbol, result.orderId);
-    showMessage(
-      'good',
-      statusLabel(result.status ?? result.algoStatus),
-      ` order ${result.orderId ?? result.algoId}, response in ${took.toFixed(1)} ms`,
-    );
-  } catch (error) {
-    showError(error, error instanceof ApiError && error.code === ORDER_REJECTED ? exceededLimit(order) : '');
+/** Shows the present state of the last order. Until it has a row, its response stays. */
+function drawSent() {
+  const order = sent && (find(sent.key ?? '') ?? findByName(sent.name));
+  if (!sent || !order) return;
+  // A cancel changes the client order id.
+  if (order.id) sent.key = order.key;
+  const label = statusLabel(order.status);
+  const reason = reasonOf(order);
+  if (!order.id) {
+    if (order.refusal?.check && !order.figures && sent.detail === null) void loadDetail(sent);
+    const parts = [order.refusal?.code, sentence(reason), sent.detail];
+    return writeMessage('bad', label, ' ' + parts.filter(Boolean).join(' '));
   }
+  const isUnfilled = !isOpen(order) && order.status !== 'FILLED';
+  const took = sent.took == null ? '' : `, response in ${sent.took.toFixed(1)} ms`;
+  const rest = isUnfilled ? reason && `: ${reason}` : took;
+  writeMessage(order.status === 'REJECTED' ? 'bad' : 'good', label, ` order ${order.id}${rest}`);
 }
 
-/** @param {unknown} error @param {string} [detail] */
-export function showError(error, detail = '') {
-  const code = error instanceof ApiError && error.code ? ` ${error.code}` : '';
-  showMessage('bad', 'Rejected', `${code} ${/** @type {Error} */ (error).message} ${detail}`.trimEnd());
+async function send() {
+  if (isSending) return;
+  const order = orderParams();
+  const malformed = [fields.price, fields.quantity].find(({ disabled, value }) => !disabled && !isDecimal(value.trim()));
+  if (malformed) {
+    const what = malformed === fields.price ? 'price' : 'amount';
+    return showMessage('bad', 'Not sent', ` Write the ${what} with only digits and a point, as in 1000.5.`);
+  }
+  const { account } = S;
+  const name = newName();
+  isSending = true;
+  showMessage('good', 'Sending');
+  const { result, took, error } = await placeOrder(order, name).catch((failure) => /** @type {any} */ ({ error: failure }));
+  isSending = false;
+  if (account !== S.account) return;
+  if (error) showError(error);
+  else showMessage('good', statusLabel(result.status ?? result.algoStatus), ` order ${result.orderId ?? result.algoId}`);
+  if (result?.orderId) acknowledge(order.symbol, result.orderId);
+  sent = { name, took, detail: (error?.code === ORDER_REJECTED && exceededLimit(order)) || null };
+  drawSent();
 }
+
+/** Loads the figures of the check that has rejected an order, such as the day's limits. @param {SentOrder} rejected */
+async function loadDetail(rejected) {
+  rejected.detail = '';
+  const trail = await admin(`orders/id:${rejected.name}/life`).catch(() => null);
+  const values = failedValues(trail?.orders[0]);
+  if (values.length) rejected.detail = sentence(values.map((pair) => pair.join(' ')).join('; '));
+  draw(drawTicket);
+}
+
+/** What became of a request that has failed, and why. @param {unknown} error @returns {[string, string]} */
+export function failureText(error) {
+  const { message } = /** @type {Error} */ (error);
+  if (!(error instanceof ApiError) || !error.code) return ['Not sent', ' ' + sentence(message)];
+  if (error.isUnknown) return ['Unknown', ' There was no response, so the request may have been executed.'];
+  return ['Rejected', ` ${error.code} ${message}`];
+}
+
+/** @param {unknown} error */
+export const showError = (error) => showMessage('bad', ...failureText(error));
 
 export function openTicket() {
   let wasStop = false;
   form.addEventListener('input', (event) => {
     const { name } = /** @type {HTMLInputElement} */ (event.target);
+    if (name === 'price') isOwnPrice = fields.price.value !== '';
     // A stop price is on the other side of the market than a limit price.
-    if (name === 'side' || isStop() !== wasStop) place('join');
+    if (!isOwnPrice && (name === 'side' || isStop() !== wasStop)) place('join');
     wasStop = isStop();
     draw(drawTicket);
   });
@@ -176,6 +242,7 @@ export function openTicket() {
   form.addEventListener('submit', (event) => {
     event.preventDefault();
     void send();
+    $('result').scrollIntoView({ block: 'nearest' });
   });
   drawTicket();
 }
@@ -183,20 +250,25 @@ export function openTicket() {
 /** Handles the buy and sell shortcuts: sets the side and focuses the price. @param {'BUY' | 'SELL'} side */
 export function focusTicket(side) {
   fields.side.value = side;
-  place('join');
+  if (!isOwnPrice) place('join');
+  draw(drawTicket);
   fields.price.focus();
   fields.price.select();
 }
 
 on('price', (price) => {
   fields.price.value = trimmed(price);
+  isOwnPrice = true;
   draw(drawTicket);
 });
-on('symbol', () => {
+/** The symbol that the fields are for. */
+let formSymbol = '';
+on('symbol', (symbol) => {
+  if (symbol === formSymbol) return;
+  formSymbol = symbol;
   showMessage('');
   begin().catch(() => {}); // The connection status already shows the failure.
 });
-on('who', () => draw(drawTicket));
-on('orders', () => draw(drawTicket));
-on('stockAccount', () => draw(drawTicket));
-on('rows', () => draw(drawTicket));
+on('account', () => showMessage(''));
+on('canceled', (error) => error && showError(error));
+on(['who', 'orders', 'stockAccount', 'rows'], () => draw(drawTicket));

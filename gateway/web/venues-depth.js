@@ -1,5 +1,5 @@
 // The depth chart of the consolidated book: the total quantity from the best price up to each price.
-import { axisValues, color, grouped, h, prepareCanvas } from './base.js';
+import { accumulate, axisValues, color, fitted, grouped, h, prepareCanvas } from './base.js';
 
 const AXIS = 76;
 const TOP = 8;
@@ -10,14 +10,6 @@ const canvas = /** @type {HTMLCanvasElement} */ (
   h('canvas', { role: 'img', 'aria-label': 'Depth of the consolidated book' })
 );
 export const depthChart = h('div', { class: 'venue-chart venue-depth' }, canvas);
-
-/** @typedef {{ price: number, total: number }} Step */
-
-/** @param {Level[]} levels best first @returns {Step[]} */
-function accumulate(levels) {
-  let total = 0;
-  return levels.map(([price, quantity]) => ({ price: Number(price), total: (total += Number(quantity)) }));
-}
 
 /** @param {{ bids: Level[], asks: Level[] }} book */
 export function drawDepth(book) {
@@ -37,7 +29,7 @@ export function drawDepth(book) {
     context.fillStyle = color('line');
     context.fillRect(0, Math.round(y(total)), width - AXIS, 1);
     context.fillStyle = color('ink3');
-    context.fillText(grouped(total.toFixed(totals.places), totals.places), width - AXIS + 8, y(total));
+    context.fillText(fitted(total.toFixed(totals.places), totals.places), width - AXIS + 8, y(total));
   }
   for (const [side, steps] of Object.entries(sides)) {
     let before = 0;

@@ -1,6 +1,6 @@
 // The venues view: order book imbalance per venue, and the consolidated book.
 import { $, draw, exact, fill, grouped, h, on, placesOf, set, setAttr, signed, size } from './base.js';
-import { get } from './net.js';
+import { ApiError, get } from './net.js';
 import { addSamples, chart, clearChart, drawChart, setSamples } from './venues-chart.js';
 import { depthChart, drawDepth } from './venues-depth.js';
 import { S, instrument, isStock } from './state.js';
@@ -47,6 +47,7 @@ const symbols = /** @type {HTMLSelectElement} */ (
 );
 const title = h('h1', {}, 'Venues');
 const list = h('div', { class: 'venues num' });
+const status = h('p', { class: 'hint', role: 'status' }, 'Loading the order books.');
 const hint = h(
   'p',
   { class: 'hint', hidden: true },
@@ -70,6 +71,7 @@ export function openVenues() {
       heads.map((it) => h('span', {}, it)),
     ),
     list,
+    status,
     hint,
     chart,
     h('div', { class: 'subhead' }, h('h3', {}, 'Consolidated book'), note),
@@ -121,7 +123,9 @@ function stateText({ state, venue }) {
 /** The state and the lag of a source's book, trades and mark price. @param {Source} source */
 const freshness = (source) =>
   Object.entries(source.channels ?? {}).map(([name, { state, reason, lagMs }]) => {
-    const lag = lagMs === null || S.state?.clock ? '' : `, lag ${Math.round(Number(lagMs))} ms`;
+    // Without messages, the last lag says nothing.
+    const hasLag = lagMs !== null && ['synced', 'stale'].includes(state);
+    const lag = !hasLag || S.state?.clock ? '' : `, lag ${Math.round(Number(lagMs))} ms`;
     const text = `${name} ${state}${reason && ` (${reason})`}${lag}`;
     return h('span', { 'data-state': state === 'synced' ? 'ok' : 'warn' }, text);
   });
@@ -158,7 +162,7 @@ function drawLadder(price, quantity) {
   const [bid, ask] = [consolidated.bids[0], consolidated.asks[0]];
   const gap = bid && ask ? Number(bid[0]) - Number(ask[0]) : 0;
   const crossed = () => `crossed by ${grouped(gap.toFixed(price), price)}: buy ${at(ask)}, sell ${at(bid)}`;
-  set(note, gap > 0 ? crossed() : 'not crossed');
+  set(note, gap > 0 ? crossed() : bid || ask ? 'not crossed' : 'empty');
   const row = (/** @type {any} */ [at, amount, where]) =>
     h(
       'div',
@@ -184,16 +188,20 @@ function drawLadder(price, quantity) {
 async function poll() {
   // Nothing changes in a paused recording, whose rate limits are not reset either.
   const [asked, now] = [symbol, `${symbol} ${S.state?.sequence}`];
-  if (!S.isLive || !size(list)[0] || (S.state?.clock && now === polledAt)) return;
+  const isFrozen = () => S.isFrozen && polledAt !== '';
+  if (!S.isLive || !size(list)[0] || isFrozen() || (S.state?.clock && now === polledAt)) return;
   try {
     const all = /** @type {Source[]} */ ((await get('/feed/v1/status')).sources);
     const [own, others] = [await ownBook(), all.filter((it) => it.symbol === asked)];
     const named = encodeURIComponent((others[0] ?? own[0])?.symbol ?? asked);
     const book = await get(`/feed/v1/book?symbol=${named}&limit=${DEPTH_LEVELS}`);
-    const needsPast = (others.length > 0 || isStock(asked)) && Date.now() - polledTime > PAUSE_MAX_MS;
-    // With very many stocks, the last ones have no history. Their charts begin now.
-    const past = needsPast ? await get(`/feed/v1/history?symbol=${named}`).catch(() => []) : [];
-    if (asked !== symbol) return;
+    const needsPast = Date.now() - polledTime > PAUSE_MAX_MS;
+    const venues = [...(others.length ? [''] : []), ...own.map(({ market }) => (market === 'spot' ? '&venue=outcry' : '&venue=outcry-usdm'))];
+    // With very many symbols, the last ones have no history. Their charts begin now.
+    const loadHistory = (/** @type {string} */ venue) => get(`/feed/v1/history?symbol=${named}${venue}`).catch(() => []);
+    const past = needsPast ? (await Promise.all(venues.map(loadHistory))).flat() : [];
+    if (asked !== symbol || isFrozen()) return;
+    status.hidden = true;
     // Beside other venues, the exchange leaves out a book of its own that has invented prices.
     const isOwnLeftOut = own[0]?.symbol === asked && book.venues[0].venue === 'outcry' && !book.venues[0].isIncluded;
     sources = isOwnLeftOut ? others : [...own, ...others];
@@ -211,8 +219,11 @@ async function poll() {
     });
     addSamples(new Map(sources.map((source) => [nameOf(source), sampleOf(source)])));
     draw(drawVenues);
-  } catch {
-    // The connection status already shows the failure.
+  } catch (error) {
+    // The connection status shows any other failure.
+    if (!(error instanceof ApiError) || !symbol) return;
+    set(status, `The order books are not available: ${error.message}`);
+    status.hidden = false;
   }
 }
 

@@ -4,7 +4,7 @@ import { createHmac, randomBytes } from 'node:crypto';
 
 import { decimal, sum, text, units } from './amounts.js';
 import { query, send } from './connection.js';
-import { apiSymbol, checkNames } from './venue.js';
+import { apiSymbol, checkNames } from './names.js';
 
 /** @typedef {import('./amounts.js').Amount} Amount */
 /** @typedef {import('./server.js').Running} Running */
@@ -161,7 +161,7 @@ export class Account {
    */
   async _public(path, parameters) {
     const [route, sent] = await this.#route(path, parameters);
-    const headers = { 'x-mbx-apikey': this._unlimitedKey.key, connection: 'close' };
+    const headers = { 'x-mbx-apikey': this._unlimitedKey.key, 'user-agent': 'outcry/testing', connection: 'close' };
     return this.server.call('GET', `${route}?${query(sent)}`, headers);
   }
 

@@ -30,7 +30,3 @@ export declare function decimal(value: bigint): string;
 export declare function short(value: bigint): string;
 /** @param {bigint[]} values */
 export declare function sum(values: bigint[]): bigint;
-/** @param {bigint[]} values */
-export declare function min(...values: bigint[]): bigint;
-/** @param {bigint[]} values */
-export declare function max(...values: bigint[]): bigint;

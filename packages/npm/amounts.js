@@ -58,13 +58,3 @@ export function short(value) {
 export function sum(values) {
   return values.reduce((total, it) => total + it, 0n);
 }
-
-/** @param {bigint[]} values */
-export function min(...values) {
-  return values.reduce((a, b) => (a < b ? a : b));
-}
-
-/** @param {bigint[]} values */
-export function max(...values) {
-  return values.reduce((a, b) => (a > b ? a : b));
-}

@@ -10,9 +10,13 @@ export declare class Bot {
      * @param {string[]} command
      * @param {Record<string, string>} env
      * @param {string | undefined} cwd
+     * @param {import('./isolation.js').Isolation | undefined} isolation
      */
-    constructor(command: string[], env: Record<string, string>, cwd: string | undefined);
+    constructor(command: string[], env: Record<string, string>, cwd: string | undefined, isolation: import('./isolation.js').Isolation | undefined);
     /** Throws if the program cannot be started. */
     started(): Promise<void>;
+    /** What its isolation has kept it from, and the next step. */
+    isolationProblem(): string | undefined;
+    /** Also prints `isolationProblem`, because a test may pass although a part of the bot did not work. */
     stop(): Promise<void>;
 }

@@ -4,12 +4,15 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 
+import { NOT_ISOLATED, WAY_OUT } from './isolation.js';
+
 const STOP_MS_MAX = 2000;
 const OUTPUT_LENGTH_SHOWN = 4000;
 
 /** The bot has its own process group, so that stopping it also stops its children. */
 export class Bot {
   #closed;
+  #isolation;
   #isStopped = false;
   #kill = () => this.#signal('SIGKILL');
   /** The end of what it has printed. */
@@ -19,14 +22,16 @@ export class Bot {
    * @param {string[]} command
    * @param {Record<string, string>} env
    * @param {string | undefined} cwd
+   * @param {import('./isolation.js').Isolation | undefined} isolation
    */
-  constructor(command, env, cwd) {
-    const [program, ...args] = Array.isArray(command) ? command : [];
-    if (program === undefined) throw new TypeError("pass the command as an array, as in ['node', 'bot.js']");
+  constructor(command, env, cwd, isolation) {
     this.command = command.join(' ');
+    this.#isolation = isolation;
     const variables = { ...process.env, PYTHONUNBUFFERED: '1', ...env };
+    const start = isolation?.wrap(command, variables, cwd) ?? { command, env: variables };
+    const [program = '', ...args] = start.command;
     /** @type {import('node:child_process').ChildProcess} */
-    this.process = spawn(program, args, { env: variables, cwd, detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
+    this.process = spawn(program, args, { env: start.env, cwd, detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
     for (const stream of [this.process.stdout, this.process.stderr]) {
       stream?.setEncoding('utf8').on('data', (it) => (this.output = (this.output + it).slice(-OUTPUT_LENGTH_SHOWN)));
     }
@@ -39,6 +44,17 @@ export class Bot {
     process.once('exit', this.#kill);
   }
 
+  /** What its isolation has kept it from, and the next step. */
+  isolationProblem() {
+    if (!this.#isolation) return undefined;
+    if (this.process.exitCode === NOT_ISOLATED) {
+      return `\`${this.command}\` could not be isolated: remove the cause that it printed, or ${WAY_OUT}`;
+    }
+    const unreachable = this.#isolation.unreachable();
+    return unreachable && `\`${this.command}\` ${unreachable}`;
+  }
+
+  /** Also prints `isolationProblem`, because a test may pass although a part of the bot did not work. */
   async stop() {
     if (this.#isStopped) return;
     this.#isStopped = true;
@@ -48,6 +64,9 @@ export class Bot {
     this.#kill();
     await closed();
     process.off('exit', this.#kill);
+    this.#isolation?.close();
+    const problem = this.isolationProblem();
+    if (problem) console.warn(problem);
   }
 
   /** @param {NodeJS.Signals} signal */

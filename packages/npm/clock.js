@@ -1,7 +1,7 @@
 // The clock of a recorded market.
 
 import { Refused } from './connection.js';
-import { checkNames } from './venue.js';
+import { checkNames } from './names.js';
 
 /**
  * A length of time: milliseconds, or a text such as '30ms', '5m' or '1d'.
@@ -182,11 +182,11 @@ function openTime(time, length, state) {
 /** @param {Duration} duration */
 export function durationMs(duration) {
   const text = typeof duration === 'number' ? `${duration}ms` : String(duration);
-  const [, count, unit = ''] = /^(\d+)(ms|[smhdw])$/.exec(text) ?? [];
-  if (count === undefined) {
-    throw new RangeError(`${duration} is not a duration: pass a whole number with ms, s, m, h, d or w, as in '5m'`);
+  const parts = [...text.matchAll(/(\d+(?:\.\d+)?)(ms|[smhdw])/g)];
+  if (parts.length === 0 || parts.map(([part]) => part).join('') !== text) {
+    throw new RangeError(`${duration} is not a duration: pass a number with ms, s, m, h, d or w, as in '1h30m'`);
   }
-  return Number(count) * Number(UNITS_MS[unit]);
+  return Math.round(parts.reduce((sum, [, count, unit = '']) => sum + Number(count) * Number(UNITS_MS[unit]), 0));
 }
 
 /** @param {Time} time */

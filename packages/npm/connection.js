@@ -92,6 +92,7 @@ export function query(parameters) {
  */
 function parse(content) {
   const isLarge = (/** @type {string} */ it) => /^\d+$/.test(it) && !Number.isSafeInteger(Number(it));
-  const marked = content.replace(/"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*/g, (it) => (isLarge(it) ? `{"$int":"${it}"}` : it));
-  return JSON.parse(marked, (_, value) => (value?.$int ? BigInt(value.$int) : value));
+  /** @type {(key: string, value: unknown, context?: { source?: string }) => unknown} */
+  const revive = (_, value, { source = '' } = {}) => (isLarge(source) ? BigInt(source) : value);
+  return JSON.parse(content, revive);
 }

@@ -13,6 +13,8 @@ export declare class Exchange extends Trader {
     _faults: Fault[];
     /** @type {Bot[]} */
     _bots: Bot[];
+    /** @type {string[]} */
+    _beforeRestarts: string[];
     _onClosed: () => void;
     /**
      * @param {Account} own
@@ -53,15 +55,18 @@ export declare class Exchange extends Trader {
     } & Record<string, unknown>): Promise<any>;
     /**
      * Starts a process with `environment`. It is stopped with the test, and a failed test shows its output.
-     * `isolate` runs it under `outcry exec`. It is `true`, or a list of flags such as `['--forward', '5432']`.
+     * It is isolated: Binance's URLs lead to the exchange, and nothing else is reachable but the local TCP ports in
+     * `forward`. `isolate` is `false` to leave it this machine's network, or a list of flags of `outcry exec`.
      * @param {string[]} command
-     * @param {{ env?: Record<string, string>, cwd?: string, isolate?: boolean | string[] }} [options]
+     * @param {{ env?: Record<string, string>, cwd?: string, forward?: number | number[],
+     *   isolate?: boolean | string[] }} [options]
      */
     startBot(command: string[], options?: {
         env?: Record<string, string>;
         cwd?: string;
+        forward?: number | number[];
         isolate?: boolean | string[];
-    }): Promise<import("child_process").ChildProcess>;
+    }): Promise<import("node:child_process").ChildProcess>;
     /**
      * Calls `condition` until its result is truthy and no empty array, and returns that. A failed assertion in it counts
      * as false. Fails after `timeout` milliseconds, or as soon as the last bot of `startBot` has exited with an error.
@@ -138,6 +143,33 @@ export declare class Exchange extends Trader {
      */
     fill(order: Order, quantity?: Amount): Promise<Order>;
     /**
+     * Gives a book this imbalance at every depth, from -1 to 1.
+     * @param {string} symbol
+     * @param {number | string} imbalance
+     * @param {{ venue?: string }} [options] by default both venues
+     */
+    setImbalance(symbol: string, imbalance: number | string, options?: {
+        venue?: string;
+    }): Promise<void>;
+    /**
+     * Replaces a venue's book with these prices and quantities.
+     * @param {string} symbol
+     * @param {{ bids: [Amount, Amount][], asks: [Amount, Amount][], venue?: string }} options by default both venues
+     */
+    setBook(symbol: string, options: {
+        bids: [Amount, Amount][];
+        asks: [Amount, Amount][];
+        venue?: string;
+    }): Promise<void>;
+    /**
+     * Makes a venue fall silent, skip an update or disconnect. Its books are not synced until `endOutage`.
+     * @param {string} venue
+     * @param {'silence' | 'gap' | 'disconnect'} kind
+     */
+    startOutage(venue: string, kind: 'silence' | 'gap' | 'disconnect'): Promise<void>;
+    /** @param {string} venue */
+    endOutage(venue: string): Promise<void>;
+    /**
      * Halts the symbol: new orders are rejected, but cancels are accepted.
      * @param {string} symbol
      */
@@ -152,9 +184,9 @@ export declare class Exchange extends Trader {
     /**
      * Changes filters of a symbol: `setFilters('BTCUSDT', { tickSize: '0.1' })`.
      * @param {string} symbol
-     * @param {import('./venue.js').Filters} filters
+     * @param {import('./names.js').Filters} filters
      */
-    setFilters(symbol: string, filters: import('./venue.js').Filters): Promise<void>;
+    setFilters(symbol: string, filters: import('./names.js').Filters): Promise<void>;
     /**
      * Changes how far from its average a price may trade before an auction begins. '0.1' is 10 %, and 0 is any.
      * @param {string} symbol
@@ -167,9 +199,9 @@ export declare class Exchange extends Trader {
      * Changes a stock's yearly fee for short positions, or the shares that all accounts together can borrow.
      * A `borrowFee` of '0.05' is 5 %. `borrowable` may be 'unlimited'. Existing loans stay.
      * @param {string} symbol
-     * @param {import('./venue.js').LendingTerms} terms
+     * @param {import('./names.js').LendingTerms} terms
      */
-    setLending(symbol: string, terms: import('./venue.js').LendingTerms): Promise<void>;
+    setLending(symbol: string, terms: import('./names.js').LendingTerms): Promise<void>;
     /**
      * Recalls shares that this account has borrowed, by default all.
      * Its sell orders of the stock expire, and a market order buys the shares in as soon as the book has asks.

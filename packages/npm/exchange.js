@@ -7,10 +7,11 @@ import { decimal, positive, short, text } from './amounts.js';
 import { Bot } from './bots.js';
 import { Refused, ignore } from './connection.js';
 import { Fault, ruleOf } from './faults.js';
+import { Isolation, WAY_OUT } from './isolation.js';
 import { Market } from './market.js';
+import { FILTER_TYPES, LENDING_TERMS, VOLATILITY_AUCTION_SECONDS, apiSymbol, checkNames } from './names.js';
 import * as report from './report.js';
 import { Trader } from './trader.js';
-import { FILTER_TYPES, LENDING_TERMS, VOLATILITY_AUCTION_SECONDS, checkNames } from './venue.js';
 
 /** @typedef {import('./account.js').Account} Account */
 /** @typedef {import('./account.js').Order} Order */
@@ -30,6 +31,8 @@ export class Exchange extends Trader {
   _faults = [];
   /** @type {Bot[]} */
   _bots = [];
+  /** @type {string[]} */
+  _beforeRestarts = [];
   /** @type {{ close(): unknown }[]} */
   #clients = [];
   _onClosed = () => {};
@@ -90,21 +93,48 @@ export class Exchange extends Trader {
 
   /**
    * Starts a process with `environment`. It is stopped with the test, and a failed test shows its output.
-   * `isolate` runs it under `outcry exec`. It is `true`, or a list of flags such as `['--forward', '5432']`.
+   * It is isolated: Binance's URLs lead to the exchange, and nothing else is reachable but the local TCP ports in
+   * `forward`. `isolate` is `false` to leave it this machine's network, or a list of flags of `outcry exec`.
    * @param {string[]} command
-   * @param {{ env?: Record<string, string>, cwd?: string, isolate?: boolean | string[] }} [options]
+   * @param {{ env?: Record<string, string>, cwd?: string, forward?: number | number[],
+   *   isolate?: boolean | string[] }} [options]
    */
   async startBot(command, options = {}) {
-    checkNames('startBot()', options, ['env', 'cwd', 'isolate']);
-    const { env, cwd, isolate } = options;
-    if (isolate && Array.isArray(command)) {
-      const flags = isolate === true ? [] : isolate;
-      command = [this.server._program(), 'exec', '--url', this.http, ...flags, '--', ...command];
+    checkNames('startBot()', options, ['env', 'cwd', 'forward', 'isolate']);
+    if (!Array.isArray(command) || command.length === 0) {
+      throw new TypeError("pass the command as an array, as in ['node', 'bot.js']");
     }
-    const bot = new Bot(command, { ...this.environment, ...env }, cwd);
-    await bot.started();
-    this._bots.push(bot);
-    return bot.process;
+    const { env, cwd, forward = [], isolate } = options;
+    const isolation = isolate === false ? undefined : await this.#isolation(isolate, [forward].flat());
+    try {
+      const bot = new Bot(command, { ...this.environment, ...env }, cwd, isolation);
+      await bot.started();
+      this._bots.push(bot);
+      return bot.process;
+    } catch (error) {
+      isolation?.close();
+      throw error;
+    }
+  }
+
+  /**
+   * @param {true | string[] | undefined} isolate
+   * @param {number[]} ports
+   */
+  async #isolation(isolate, ports) {
+    if (!ports.every((port) => Number.isInteger(port) && port > 0 && port < 2 ** 16)) {
+      throw new TypeError('`forward` takes TCP ports of localhost, as in forward: [5432]');
+    }
+    if (isolate === undefined && Object.keys(this.server._extras.itch).length > 0) {
+      throw new Error(
+        `the ITCH feed does not reach an isolated bot: pass isolate: true if it needs no feed, or ${WAY_OUT}`,
+      );
+    }
+    await Isolation.check(this.server._program());
+    // A test may give its bot the server's own address in place of its lane.
+    const ownPorts = this._lane ? [new URL(this.server.http).port] : [];
+    const flags = [...ownPorts, ...ports].map((port) => `--forward=${port}`);
+    return new Isolation(this.server._program(), this.environment, flags.concat(Array.isArray(isolate) ? isolate : []));
   }
 
   /**
@@ -292,6 +322,57 @@ export class Exchange extends Trader {
     throw new Error(`the recording sets the prices and fills of ${symbol}: move \`exchange.clock\` instead`);
   }
 
+  // The generated venues of the option `feed`. Each call returns when a subscriber can see its effect.
+
+  /**
+   * Gives a book this imbalance at every depth, from -1 to 1.
+   * @param {string} symbol
+   * @param {number | string} imbalance
+   * @param {{ venue?: string }} [options] by default both venues
+   */
+  async setImbalance(symbol, imbalance, options = {}) {
+    checkNames('setImbalance()', options, ['venue']);
+    await this.#setVenueBook(symbol, { imbalance: String(imbalance) }, options.venue);
+  }
+
+  /**
+   * Replaces a venue's book with these prices and quantities.
+   * @param {string} symbol
+   * @param {{ bids: [Amount, Amount][], asks: [Amount, Amount][], venue?: string }} options by default both venues
+   */
+  async setBook(symbol, options) {
+    checkNames('setBook()', options, ['bids', 'asks', 'venue']);
+    const [bids, asks] = [options.bids, options.asks].map((levels) => levels?.map((level) => level.map(text)));
+    if (!bids || !asks) throw new TypeError('setBook() needs both bids and asks');
+    await this.#setVenueBook(symbol, { bids, asks }, options.venue);
+  }
+
+  /**
+   * @param {string} symbol
+   * @param {object} book
+   */
+  async #setVenueBook(symbol, book, venue = 'generated') {
+    const path = `venues/${encodeURIComponent(venue)}/books/${encodeURIComponent(apiSymbol(symbol))}`;
+    await this._admin('PUT', path, book);
+    this.#undo.set(path, {});
+  }
+
+  /**
+   * Makes a venue fall silent, skip an update or disconnect. Its books are not synced until `endOutage`.
+   * @param {string} venue
+   * @param {'silence' | 'gap' | 'disconnect'} kind
+   */
+  async startOutage(venue, kind) {
+    const path = `venues/${encodeURIComponent(venue)}/outage`;
+    await this._admin('PUT', path, { outage: kind });
+    this.#undo.set(path, { outage: 'none' });
+  }
+
+  /** @param {string} venue */
+  async endOutage(venue) {
+    await this._admin('PUT', `venues/${encodeURIComponent(venue)}/outage`, { outage: 'none' });
+  }
+
   // The venue
 
   /** @param {string} symbol */
@@ -324,7 +405,7 @@ export class Exchange extends Trader {
   /**
    * Changes filters of a symbol: `setFilters('BTCUSDT', { tickSize: '0.1' })`.
    * @param {string} symbol
-   * @param {import('./venue.js').Filters} filters
+   * @param {import('./names.js').Filters} filters
    */
   async setFilters(symbol, filters) {
     checkNames('setFilters()', filters, Object.keys(FILTER_TYPES));
@@ -371,7 +452,7 @@ export class Exchange extends Trader {
    * Changes a stock's yearly fee for short positions, or the shares that all accounts together can borrow.
    * A `borrowFee` of '0.05' is 5 %. `borrowable` may be 'unlimited'. Existing loans stay.
    * @param {string} symbol
-   * @param {import('./venue.js').LendingTerms} terms
+   * @param {import('./names.js').LendingTerms} terms
    */
   async setLending(symbol, terms) {
     checkNames('setLending()', terms, LENDING_TERMS);
@@ -485,6 +566,8 @@ export class Exchange extends Trader {
   async _beforeRestart() {
     for (const fault of this._faults) await fault._end();
     await this._lane?.requests();
+    // The exchange keeps requests and rejections only until it stops.
+    this._beforeRestarts.push(...(await report.ofExchange(this, { withOrders: false })), 'the exchange was restarted');
   }
 
   // The end of a test
@@ -500,11 +583,11 @@ export class Exchange extends Trader {
 
   /** The bot's requests and output, the rejections, the hits of fault rules, and `explain` of the orders. */
   report() {
-    return report.failure(this);
+    return report.textOf(this, { withOrders: true });
   }
 
   _activity() {
-    return report.activity(this);
+    return report.textOf(this, { withOrders: false });
   }
 
   _hasFailedBot() {

@@ -3,7 +3,7 @@
 import { STATUS_CODES } from 'node:http';
 
 import { ignore } from './connection.js';
-import { checkNames } from './venue.js';
+import { checkNames } from './names.js';
 
 /** @typedef {import('./exchange.js').Exchange} Exchange */
 /** @typedef {Record<string, any>} Hit */

@@ -34,7 +34,5 @@ export declare class Lane {
      * @param {string} method
      */
     requestsOf(method: string): Promise<RecordedRequest[]>;
-    /** The streams that the bot has subscribed to, and of which it has received no event since. */
-    silentSubscriptions(): Promise<import("./subscriptions.js").Subscription[]>;
     close(): Promise<void>;
 }

@@ -1,7 +1,6 @@
 // A test's own port on the exchange, and the record of what the bot sent to it.
 
 import { Refused } from './connection.js';
-import { Subscriptions } from './subscriptions.js';
 
 /** @typedef {import('./server.js').Running} Running */
 
@@ -28,7 +27,6 @@ export class Lane {
   /** @type {Map<number, RecordedRequest>} */
   #unanswered = new Map();
   #lastEntry = 0;
-  #subscriptions = new Subscriptions();
   /** @type {string[]} */
   #methods = [];
   http = '';
@@ -103,20 +101,12 @@ export class Lane {
     );
   }
 
-  /** The streams that the bot has subscribed to, and of which it has received no event since. */
-  async silentSubscriptions() {
-    await this.requests();
-    return this.#subscriptions.silent();
-  }
-
   /** @param {Record<string, any>} entry */
   #read(entry) {
     const { number, kind, time, via, method, params, request, status, body, rule } = entry;
     // Concurrent calls of `requests` fetch the same entries.
     if (number <= this.#lastEntry) return;
-    if (number > this.#lastEntry + 1) this.#subscriptions.forget();
     this.#lastEntry = number;
-    this.#subscriptions.read(entry);
     if (kind === 'request') {
       const recorded = { time, via, method, params };
       this.#requests.push(recorded);

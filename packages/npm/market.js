@@ -96,7 +96,9 @@ export class Market {
     const lower = units(tradingDay?.lowerLimit ?? 0);
     const upper = units(tradingDay?.upperLimit ?? 0);
     if (upper === 0n || (lower <= price && price <= upper)) return;
-    const advice = 'move the price within it, and call endDay(), after which the limit is measured from that price';
+    const advice =
+      `start the stock there with symbols: { '${this.symbol}': { price: ${short(price)} } }, or move the price ` +
+      'within the limit and call endDay(), after which the limit is measured from that price';
     const range = `${short(lower)} to ${short(upper)}`;
     throw new Refused(409, -1000, `the daily limit of ${this.symbol} allows ${range}: ${advice}`);
   }

@@ -3,19 +3,15 @@ export declare const SETTINGS: string[];
 /** The demo in a new temporary folder. It can be stopped and started again on the same data. */
 export declare class Process {
     #private;
+    launch: import("./launch.js").Launch;
     extras: import("./extras.js").Extras;
-    program: string;
     data: string;
     isKept: boolean;
     /**
-     * @param {string} program
-     * @param {string[]} options
-     * @param {string} configuration TOML, or empty
+     * @param {import('./launch.js').Launch} launch
      * @param {import('./extras.js').Extras} extras
      */
-    constructor(program: string, options: string[], configuration: string, extras: import('./extras.js').Extras);
-    /** The same exchange in a new folder, not started yet. */
-    successor(): Process;
+    constructor(launch: import('./launch.js').Launch, extras: import('./extras.js').Extras);
     /**
      * Returns the URL and the admin token when the exchange is ready.
      * @param {number} port

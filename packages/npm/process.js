@@ -16,9 +16,6 @@ export const SETTINGS = ['log.durability=async', 'log.segment_bytes=1048576', 's
 
 /** The demo in a new temporary folder. It can be stopped and started again on the same data. */
 export class Process {
-  program;
-  #options;
-  #configuration;
   #folder = mkdtempSync(join(tmpdir(), 'outcry-test-'));
   /** @type {import('node:child_process').ChildProcess | undefined} */
   #child;
@@ -26,21 +23,12 @@ export class Process {
   isKept = false;
 
   /**
-   * @param {string} program
-   * @param {string[]} options
-   * @param {string} configuration TOML, or empty
+   * @param {import('./launch.js').Launch} launch
    * @param {import('./extras.js').Extras} extras
    */
-  constructor(program, options, configuration, extras) {
+  constructor(launch, extras) {
+    this.launch = launch;
     this.extras = extras;
-    this.program = program;
-    this.#options = options;
-    this.#configuration = configuration;
-  }
-
-  /** The same exchange in a new folder, not started yet. */
-  successor() {
-    return new Process(this.program, this.#options, this.#configuration, this.extras);
   }
 
   /**
@@ -52,17 +40,16 @@ export class Process {
     const [ready, config] = [join(this.#folder, 'ready.json'), join(this.#folder, 'outcry.toml')];
     rmSync(ready, { force: true });
     const args = ['serve', '--demo', '--with-parent', '--listen', `127.0.0.1:${port}`, '--data', this.data];
-    args.push('--ready-file', ready, ...this.#options);
-    if (this.#configuration) {
-      writeFileSync(config, this.#configuration);
+    const settings = [...SETTINGS, `demo.extras=${this.extras.setting}`, 'data.private=true'];
+    args.push('--ready-file', ready, ...settings.map((setting) => `--set=${setting}`), ...this.launch.arguments);
+    if (this.launch.configuration) {
+      writeFileSync(config, this.launch.configuration);
       args.push('--config', config);
     }
     this.extras.prepare(this.data);
-    // A variable, because an older program would reject the setting.
-    const env = { ...process.env, OUTCRY_DEMO_EXTRAS: this.extras.setting, OUTCRY_DATA_PRIVATE: 'true' };
     const log = openSync(join(this.#folder, 'log'), 'a');
     // The server exits when its standard input closes, which happens when this process exits.
-    const child = (this.#child = spawn(this.program, args, { stdio: ['pipe', log, log], env }));
+    const child = (this.#child = spawn(this.launch.program, args, { stdio: ['pipe', log, log] }));
     closeSync(log);
     /** @type {Error | undefined} */
     let failure;
@@ -108,7 +95,8 @@ export class Process {
    */
   explain(order) {
     return new Promise((resolve) => {
-      execFile(this.program, ['explain', this.data, order], { timeout: START_MS_MAX }, (error, out, problems) => {
+      const args = ['explain', this.data, order];
+      execFile(this.launch.program, args, { timeout: START_MS_MAX }, (error, out, problems) => {
         resolve((out + problems).trim() || String(error));
       });
     });

@@ -1,12 +1,17 @@
 export type Exchange = import('./exchange.js').Exchange;
-export type Part = (exchange: Exchange) => Promise<string[]>;
 /**
  * What the bot has done so far.
  * @param {Exchange} exchange
+ * @param {{ withOrders: boolean }} options `withOrders` adds the fault rules, the debts and the orders
  */
-export declare function activity(exchange: Exchange): Promise<string>;
+export declare function textOf(exchange: Exchange, options: {
+    withOrders: boolean;
+}): Promise<string>;
 /**
- * The same, with fault rules and orders.
  * @param {Exchange} exchange
+ * @param {{ withOrders: boolean }} options
+ * @returns {Promise<string[]>}
  */
-export declare function failure(exchange: Exchange): Promise<string>;
+export declare function ofExchange(exchange: Exchange, { withOrders }: {
+    withOrders: boolean;
+}): Promise<string[]>;

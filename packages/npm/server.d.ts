@@ -43,15 +43,15 @@ export type ExchangeOptions = {
      * as in `{ 'SOL/USDT': { price: 150 } }`, or with
      * `stocks` as in `{ ACME: { price: 150 } }`
      */
-    symbols?: import('./venue.js').Symbols;
+    symbols?: import('./names.js').Symbols;
     /**
      * as in `{ maker: 0, taker: '0.002' }`
      */
-    fees?: import('./venue.js').Fees;
+    fees?: import('./names.js').Fees;
     /**
      * true for Binance's, or own limits
      */
-    rateLimits?: boolean | import('./venue.js').RateLimits;
+    rateLimits?: boolean | import('./names.js').RateLimits;
     /**
      * the path of a configuration file
      */
@@ -65,6 +65,10 @@ export type ExchangeOptions = {
      */
     funds?: Funds;
     /**
+     * as `outcry serve --feed`; generated venues stand still until they are moved
+     */
+    feed?: string | string[];
+    /**
      * also serve `https` and `wss`
      */
     tls?: boolean;
@@ -73,7 +77,7 @@ export type ExchangeOptions = {
      */
     itch?: boolean;
 };
-export type ServerOptions = ExchangeOptions & import('./recording.js').RecordingOptions;
+export type ServerOptions = ExchangeOptions & import('./launch.js').RecordingOptions;
 /** A client for an exchange that is already running. It needs the admin API token. */
 export declare class Running {
     #private;
@@ -139,6 +143,11 @@ export declare class Running {
     account(funds?: Funds, options?: {
         shortSales?: boolean;
     }): Promise<Account>;
+    /**
+     * Holdings of the base asset would add their own profit to the bot's.
+     * @returns {Promise<Funds>}
+     */
+    _recordingFunds(): Promise<Funds>;
     _isStockExchange(): Promise<boolean>;
     /**
      * Creates an account, and returns the `Exchange` that a test uses it through.

@@ -2,7 +2,6 @@
 //
 // In this package, members that begin with an underscore are for its other modules, not for tests.
 
-import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import { Account, FUNDS } from './account.js';
@@ -11,9 +10,9 @@ import { Exchange } from './exchange.js';
 import { Extras } from './extras.js';
 import { binary } from './index.js';
 import { Lane } from './lane.js';
-import { Process, SETTINGS } from './process.js';
-import { FLAGS, playedStocks, recordingArguments } from './recording.js';
-import { checkNames, configuration } from './venue.js';
+import { FLAGS, launchOf } from './launch.js';
+import { checkNames } from './names.js';
+import { Process } from './process.js';
 
 /** @typedef {import('./account.js').Funds} Funds */
 /** @typedef {{ apiSymbol: string, wallet: string }} Contract */
@@ -27,20 +26,22 @@ import { checkNames, configuration } from './venue.js';
  * @property {boolean} [shortSales] accounts may sell stocks short, and start with cash alone
  * @property {string[]} [settings] values for `outcry serve --set`
  * @property {string} [program] the path of the binary
- * @property {import('./venue.js').Symbols} [symbols] as in `{ 'SOL/USDT': { price: 150 } }`, or with
+ * @property {import('./names.js').Symbols} [symbols] as in `{ 'SOL/USDT': { price: 150 } }`, or with
  *   `stocks` as in `{ ACME: { price: 150 } }`
- * @property {import('./venue.js').Fees} [fees] as in `{ maker: 0, taker: '0.002' }`
- * @property {boolean | import('./venue.js').RateLimits} [rateLimits] true for Binance's, or own limits
+ * @property {import('./names.js').Fees} [fees] as in `{ maker: 0, taker: '0.002' }`
+ * @property {boolean | import('./names.js').RateLimits} [rateLimits] true for Binance's, or own limits
  * @property {string} [config] the path of a configuration file
  * @property {boolean} [shared] keep one market for all tests
  * @property {Funds} [funds] the default balances of accounts
+ * @property {string | string[]} [feed] as `outcry serve --feed`; generated venues stand still until they are moved
  * @property {boolean} [tls] also serve `https` and `wss`
  * @property {boolean} [itch] send the ITCH feed
  */
-/** @typedef {ExchangeOptions & import('./recording.js').RecordingOptions} ServerOptions */
+/** @typedef {ExchangeOptions & import('./launch.js').RecordingOptions} ServerOptions */
 
 const OPTIONS = ['bots', 'settings', 'program', 'symbols', 'fees', 'rateLimits', 'config', 'shared', 'funds'];
 const STOCK_OPTIONS = ['stocks', 'shortSales'];
+const RECORDING_OPTIONS = ['market', 'symbol', 'futures', 'adjust', ...FLAGS];
 const COUNTERPARTY_BALANCE = 10_000_000_000;
 const STOCK_CASH = 1_000_000;
 const STOCK_SHARES = { STK001: 1000, STK002: 1000, STK003: 1000 };
@@ -184,11 +185,28 @@ export class Running {
    * @returns {Promise<Funds>}
    */
   async #defaultFunds(maySellShort) {
-    if (!maySellShort && !(await this._isStockExchange())) return FUNDS;
     const stocks = await this._stocks();
+    if (!maySellShort && !(await this._isStockExchange())) {
+      const hasRecordedStock = (await this._recordedSymbols()).some((symbol) => stocks.has(symbol));
+      return hasRecordedStock ? this._recordingFunds() : FUNDS;
+    }
     const cash = [...stocks.values()].map((stock) => [stock.quoteAsset, STOCK_CASH]);
     const shares = Object.entries(STOCK_SHARES).filter(([stock]) => stocks.has(stock));
     return Object.fromEntries(maySellShort ? cash : [...shares, ...cash]);
+  }
+
+  /**
+   * Holdings of the base asset would add their own profit to the bot's.
+   * @returns {Promise<Funds>}
+   */
+  async _recordingFunds() {
+    const recorded = await this._recordedSymbols();
+    /** @type {{ symbols: { symbol: string, quoteAsset: string }[] }} */
+    const { symbols } = await this.call('GET', '/api/v3/exchangeInfo', {});
+    const quotes = symbols.filter((known) => recorded.includes(known.symbol)).map((known) => known.quoteAsset);
+    const contracts = [...(await this._contracts())].filter(([symbol]) => recorded.includes(symbol));
+    const wallets = contracts.map(([, contract]) => contract.wallet);
+    return Object.fromEntries([...quotes, ...wallets].map((asset) => [asset, RECORDING_FUNDS]));
   }
 
   async _isStockExchange() {
@@ -378,31 +396,16 @@ export class Server extends Running {
    * @returns {Promise<Server>}
    */
   static async start(options = {}) {
-    checkNames('Server.start()', options, [...OPTIONS, ...STOCK_OPTIONS, 'tls', 'itch', 'market', 'futures', ...FLAGS]);
-    const { bots, settings = [], program = binary(), symbols = {}, fees = {}, rateLimits, config } = options;
-    if (options.shortSales && !options.stocks && config === undefined) {
-      throw new TypeError('only stocks can be sold short: also pass stocks: true');
-    }
-    const market = { hasStocks: options.stocks, hasBots: bots, isGenerated: options.market === 'generated' };
-    const toml = configuration(symbols, fees, typeof rateLimits === 'object' ? rateLimits : {}, market);
-    if (config !== undefined && toml) {
-      throw new TypeError('`config` replaces `symbols`, `fees` and own rate limits: move them into that file');
-    }
-    const enforced = rateLimits ? ['server.rate_limits=true'] : [];
-    const args = [...SETTINGS, ...enforced, ...settings].flatMap((it) => ['--set', it]);
-    args.push(...(bots ? [] : ['--no-bots']), ...(config === undefined ? [] : ['--config', resolve(config)]));
-    if (options.stocks) args.push('--stocks');
-    if (options.shortSales) args.push('--short-sales');
-    const symbol = options.stocks && options.market !== undefined ? playedStocks(options, symbols) : options.symbol;
-    args.push(...recordingArguments({ ...options, symbol }));
-    const process = new Process(program, args, toml, new Extras(options));
+    checkNames('Server.start()', options, [...OPTIONS, ...STOCK_OPTIONS, 'tls', 'itch', 'feed', ...RECORDING_OPTIONS]);
+    const process = new Process(await launchOf(options.program ?? binary(), options), new Extras(options));
     try {
       const { http, token } = await process.start(0);
       const server = new Server(http, token, process, options.shortSales);
       server._isShared = options.shared ?? false;
       server.#isRecorded = options.market !== undefined;
       server.#hasStocks = options.stocks ?? false;
-      server._funds = options.funds ?? (server.#isRecorded ? await server.#recordingFunds() : undefined);
+      server._funds = options.funds ?? (server.#isRecorded ? await server._recordingFunds() : undefined);
+      await server.#waitForVenues();
       return server;
     } catch (error) {
       await process.remove();
@@ -414,16 +417,6 @@ export class Server extends Running {
   /** @override */
   async _isStockExchange() {
     return this.#hasStocks;
-  }
-
-  /** Holdings of the base asset would add their own profit to the bot's. */
-  async #recordingFunds() {
-    const recorded = await this._recordedSymbols();
-    /** @type {{ symbols: { symbol: string, quoteAsset: string }[] }} */
-    const { symbols } = await this.call('GET', '/api/v3/exchangeInfo', {});
-    const quotes = symbols.filter((it) => recorded.includes(it.symbol)).map((it) => it.quoteAsset);
-    const wallets = [...(await this._contracts())].filter(([it]) => recorded.includes(it)).map(([, it]) => it.wallet);
-    return Object.fromEntries([...quotes, ...wallets].map((it) => [it, RECORDING_FUNDS]));
   }
 
   /** The data folder of the current market. */
@@ -446,7 +439,7 @@ export class Server extends Running {
 
   /** @override */
   _program() {
-    return this.#process.program;
+    return this.#process.launch.program;
   }
 
   /** @override */
@@ -471,7 +464,13 @@ export class Server extends Running {
     await this.#process.stop(crash);
     await sleep(downtime);
     await this.#startAgain();
+    await this.#waitForVenues();
     for (const exchange of this._exchanges) await exchange._lane?.listen();
+  }
+
+  /** The response comes when all books are synced. */
+  async #waitForVenues() {
+    if (this.#process.launch.steersVenues) await this._admin('PUT', 'venues/generated/outage', { outage: 'none' });
   }
 
   #startAgain() {
@@ -492,8 +491,9 @@ export class Server extends Running {
 
   async #replaceMarket() {
     await this.#process.remove();
-    this.#process = this.#process.successor();
+    this.#process = new Process(this.#process.launch, this._extras);
     this._openMarket((await this.#startAgain()).token);
+    await this.#waitForVenues();
     this.#isUsed = false;
   }
 

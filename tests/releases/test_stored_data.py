@@ -1,14 +1,17 @@
 """Data that a release has stored opens without loss."""
 
 import json
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack
 
 import pytest
 from facts import read_facts
 from releases import FOLDER, RELEASES, read, since, unpack
-from support.exchange import launch, serve
-from support.rest import Rest
+from support.exchange import demo, launch, reserved_port, serve
+from support.rest import Admin, Rest
 from support.wait import until
 
+PREVIOUS_RULES = 21
 SERVED = [
     *((release, name) for release in RELEASES for name in ["serve", "killed"]),
     *((release, "promoted") for release in since("0.5")),
@@ -39,11 +42,41 @@ def test_each_node_of_a_cluster_has_the_stored_state(binary, tmp_path, release):
             assert_stored_state(release, "cluster", cluster.env[f"BASE_HTTP_{node}"], cluster.env)
 
 
+@pytest.mark.parametrize("release", ["0.2", "0.10"])
+def test_a_majority_of_an_older_cluster_serves_with_the_rules_of_the_previous_release(binary, tmp_path, release):
+    data = unpack(release, "cluster", tmp_path)
+    with ExitStack() as stack:
+        links = ",".join(f"127.0.0.1:{stack.enter_context(reserved_port())}" for _ in range(3))
+
+        def start(node):
+            settings = [f"--set=cluster.node={node}", f"--set=cluster.nodes={links}", "--set=admin.generate_token=true"]
+            return stack.enter_context(serve(binary, data / f"node-{node}", *settings))
+
+        # Each waits for the other.
+        pool = stack.enter_context(ThreadPoolExecutor())
+        for node in list(pool.map(start, [1, 2])):
+            # The third node may return with the previous release, so the newest rules must wait.
+            assert Admin.of_demo(node.env).call("GET", "state")["rulesVersion"] == PREVIOUS_RULES
+
+
 @pytest.mark.parametrize("release", since("0.8"))
 def test_a_stock_exchange_has_the_stored_state(binary, tmp_path, release):
     data = unpack(release, "stocks", tmp_path)
     with serve(binary, data, "--config", data / "stocks.toml", "--set", "fix.order_entry=127.0.0.1:0") as exchange:
         assert_stored_state(release, "stocks", exchange.env["BASE_HTTP"], exchange.env)
+
+
+@pytest.mark.parametrize("release", since("0.11"))
+def test_a_short_seller_has_the_stored_debts_and_fills(binary, tmp_path, release):
+    data = unpack(release, "shorts", tmp_path)
+    with demo(binary, data, "--stocks", "--short-sales", "--set", "report.enabled=true") as exchange:
+        account = Rest(exchange.env["BASE_HTTP"], exchange.env["KEY_A"], exchange.env["SECRET_A"])
+        balances = account.call("GET", "/api/v3/account")["balances"]
+        debts = {row["asset"]: row["borrowed"] for row in balances if float(row["borrowed"])}
+        fills = account.call("GET", "/api/v3/myTrades", symbol="STK001", fromId=0)
+    expected = json.loads(read(release, "shorts.facts.json"))
+    assert debts == expected["debts"]
+    assert_same_apart_from_new_fields(fills, expected["fills"], "fills")
 
 
 @pytest.mark.parametrize(("release", "name"), LOGS)

@@ -1,17 +1,20 @@
-"""Tables, scenario files and configurations give what they gave in each release, unless that was wrong."""
+"""Tables, scenario files and configurations give what they gave in the last release, unless that was wrong."""
 
 import json
+from pathlib import Path
 
 import pytest
 from differences import is_corrected
-from releases import read, since
+from releases import RELEASES, read
 from user_inputs import names, result_of
+
+# The results that the last release had wrong.
+CORRECTED = Path(__file__).with_name("corrected_inputs.json")
 
 
 @pytest.mark.parametrize("name", names())
 def test_an_input_keeps_its_result(binary, name):
-    found = result_of(binary, name)
-    earlier = {release: json.loads(read(release, "inputs.json")).get(name) for release in since("0.7")}
-    valid = {release: result for release, result in earlier.items() if result and not is_corrected(release, name)}
-    assert valid
-    assert valid == dict.fromkeys(valid, found)
+    expected = json.loads(read(RELEASES[-1], "inputs.json")).get(name)
+    if not expected or is_corrected(RELEASES[-1], name):
+        expected = json.loads(CORRECTED.read_text())[name]
+    assert result_of(binary, name) == expected

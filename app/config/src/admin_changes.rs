@@ -1,65 +1,20 @@
-//! The items that both the configuration file and the admin API can set, and which of them the admin API has set
-//! last in a log that has no record of the file.
+//! The items that the admin API has set last, in a log that has no record of the configuration file.
 
 use std::collections::BTreeSet;
 use std::path::Path;
 
 use anyhow::{Context, Result};
 use node::offline::{Commands, Folder};
-use protocol::command::{AccountName, ApiKey};
-use protocol::hash::hash_bytes;
-use protocol::instrument::Symbol;
-use protocol::{Command, FeeScope, Text};
+use protocol::Command;
 use store::segment::{self, LogKind};
 use tracing::warn;
+
+use super::item::Item;
 
 /// The slot from which start-up proposes the configuration.
 pub const START_SLOT: u8 = 0;
 
-#[derive(Debug, Clone, Copy)]
-pub(super) enum Item {
-    Account(AccountName),
-    Key(ApiKey),
-    Status(Symbol),
-    Trading(Symbol),
-    Calendar(Symbol),
-    Mirror(Symbol),
-    Risk(AccountName, Symbol),
-    Filters(Symbol),
-    /// With the symbol or the account's name; empty for the venue.
-    Fees(FeeScope, Text<32>),
-    BnbBurn(AccountName),
-    ShortSales(AccountName),
-    Lending(Symbol),
-    Margin,
-}
-
 impl Item {
-    /// The item's id in the log.
-    pub(super) fn id(self) -> u64 {
-        let name = match self {
-            Item::Account(name) => format!("account\0{name}"),
-            Item::Key(key) => format!("key\0{key}"),
-            Item::Status(symbol) => format!("status\0{symbol}"),
-            Item::Trading(symbol) => format!("trading\0{symbol}"),
-            Item::Calendar(symbol) => format!("calendar\0{symbol}"),
-            Item::Mirror(symbol) => format!("mirror\0{symbol}"),
-            Item::Risk(account, symbol) => format!("risk\0{account}\0{symbol}"),
-            Item::Filters(symbol) => format!("filters\0{symbol}"),
-            Item::Fees(scope, name) => format!("fees\0{}\0{name}", scope as u8),
-            Item::BnbBurn(name) => format!("bnb_burn\0{name}"),
-            Item::ShortSales(name) => format!("short_sales\0{name}"),
-            Item::Lending(symbol) => format!("lending\0{symbol}"),
-            Item::Margin => "margin".to_owned(),
-        };
-        hash_bytes(name.as_bytes(), 0)
-    }
-
-    /// Whether builds before version 5 of the rules did not record it, because only the file could set it.
-    pub(super) fn is_of_version_5(self) -> bool {
-        matches!(self, Item::Filters(_) | Item::Fees(..) | Item::BnbBurn(_))
-    }
-
     fn set_by(command: &Command) -> Option<Item> {
         Some(match command {
             Command::DefineAccount(it) => Item::Account(it.name),
@@ -73,8 +28,8 @@ impl Item {
             Command::SetTradingDays(set) => Item::Calendar(set.plain.symbol),
             Command::SetMirror(it) => Item::Mirror(it.symbol),
             Command::SetRiskLimits(it) => Item::Risk(it.account, it.symbol),
-            Command::DefineInstrument(it) => Item::Filters(it.definition.symbol),
-            Command::DefineContract(it) => Item::Filters(it.definition.symbol),
+            Command::DefineInstrument(it) => Item::Instrument(it.definition.symbol),
+            Command::DefineContract(it) => Item::Instrument(it.definition.symbol),
             Command::SetFees(it) => Item::Fees(it.scope, it.name),
             Command::SetBnbBurn(it) => Item::BnbBurn(it.account),
             _ => return None,

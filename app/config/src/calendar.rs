@@ -9,6 +9,7 @@ use gateway_core::exchange_info::shape::{Kind, decimal_text};
 use protocol::calendar::{Closure, TradingCalendar};
 use protocol::command::{CALENDAR_ENTRIES_MAX, CalendarEntry};
 use protocol::date::day_text;
+use protocol::instrument::InstrumentDefinition;
 
 use super::reader::{Item, Result, Section};
 
@@ -17,10 +18,13 @@ const ENTRIES_ALLOWED: &str =
 const EARLY_CLOSES_ALLOWED: &str = "a list of { date = \"2027-11-26\", time = \"13:00\" }";
 
 /// Reads a list of entries in UTC, or a table with `entries` and further keys.
-pub(crate) fn read(item: &Item<'_, '_>) -> Result<Schedule> {
+pub(crate) fn read(item: &Item<'_, '_>, definition: &InstrumentDefinition) -> Result<Schedule> {
     let Ok(mut section) = item.section() else {
-        return Ok(Schedule::of(Some(&entries(item)?), None));
+        return Ok(Schedule::usual(entries(item)?, definition));
     };
+    if section.is_removed()? {
+        return Ok(Schedule::of(None, None));
+    }
     let list = section.take("entries");
     let zone = section.take("time_zone");
     let holiday_rules = section.take("holiday_rules");
@@ -58,7 +62,7 @@ pub(crate) fn read(item: &Item<'_, '_>) -> Result<Schedule> {
     };
     set_closures(&mut calendar, closures, has_nyse_holidays)
         .map_err(|why| item.error(format!("`{}`: {why}", item.path), ""))?;
-    let mut schedule = Schedule::of(Some(&calendar), None);
+    let mut schedule = Schedule::usual(calendar, definition);
     if let Some(flag) = trading_days {
         schedule.has_trading_days = flag.noted(Item::flag)?;
     }

@@ -2,9 +2,9 @@
 //!
 //! The admin API can change some of the items that the file sets. For each of those, the log holds a checksum of
 //! every field as the file last had it. A field whose checksum is the same keeps its value, whoever has set it.
-//! Items and checksums are stored data: docs/internals/format.md describes them.
+//! The record also says whether the item came from the file, so that [`crate::Deletions`] can end it.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use anyhow::Result;
@@ -17,15 +17,19 @@ use protocol::command::*;
 use protocol::hash::hash_bytes;
 use protocol::instrument::Symbol;
 use protocol::mirror::MirrorPolicy;
-use protocol::rules::RULES_BNB;
+use protocol::rules::{RULES_BNB, RULES_OPERATIONS};
 use protocol::short_sales::MarginRates;
-use protocol::{Command, Envelope, FeeScope, InstrumentDefinition, InstrumentStatus, KeyKind};
+use protocol::{Command, Envelope, InstrumentDefinition, InstrumentStatus, KeyKind, Stamp};
 
-use super::admin_changes::{AdminChanges, Item};
-use super::venue::{Fees, KeySettings};
+use super::admin_changes::AdminChanges;
+use super::fields::{Fields, checksum};
+use super::item::{Item, Provenance};
+use super::local::IDEMPOTENCY_WINDOW;
+use super::venue::{Fees, KeySettings, Venue};
 use super::{Account, Config, Instrument, Key, Material, Risk};
 
-/// Recorded after all others. A log without it was set up by a release that recorded nothing.
+/// Recorded after all others. A log without it was set up by a release that recorded nothing. Its first field is 1 if
+/// the records have their [`Provenance`].
 const COMPLETE: u64 = 0;
 /// The same for the items that came with version 5 of the rules.
 const COMPLETE_VERSION_5: u64 = 1;
@@ -35,35 +39,53 @@ pub struct Changes<'a> {
     state: &'a VenueState,
     sealer: &'a Sealer,
     data: &'a Path,
+    now: Stamp,
+    /// Whether the file defines the exchange, so that it is the source of no item that it lacks.
+    has_exchange_file: bool,
+    /// The ids of the items that come from the file.
+    of_file: BTreeSet<u64>,
+    /// The same for the file, the demo and the flags together.
+    stated: BTreeSet<u64>,
     /// Read from the log when it is first needed.
     admin_changes: Option<AdminChanges>,
-    records: Vec<Command>,
+    records: BTreeMap<u64, FieldChecksums>,
     kept: BTreeSet<u64>,
 }
 
-/// Takes each field from the file if the file has changed it, and from the state otherwise.
-macro_rules! merge {
-    ($self:ident, $item:expr, $file:expr, $state:expr, $([$($field:ident $(.$inner:tt)?),+]),+) => {{
-        let (file, mut merged) = ($file, $state);
-        let checksums = [$(checksum(&[$(file.$field $(.$inner)? as u128),+])),+];
-        let mut changed = $self.changed($item, checksums, file == merged)?.into_iter();
-        $(if changed.next() == Some(true) {
-            $(merged.$field = file.$field;)+
-        })+
-        $self.note_kept($item, file != merged);
-        merged
-    }};
-}
-
 impl<'a> Changes<'a> {
-    /// `data` is the folder whose log has led to this state.
-    pub fn new(state: &'a VenueState, sealer: &'a Sealer, data: &'a Path) -> Changes<'a> {
-        let (records, kept) = (Vec::new(), BTreeSet::new());
-        Changes { state, sealer, data, admin_changes: None, records, kept }
+    /// `config` is the user's, whose data folder has led to this state.
+    pub fn new(
+        config: &'a Config,
+        state: &'a VenueState,
+        sealer: &'a Sealer,
+        now: Stamp,
+    ) -> Changes<'a> {
+        Changes {
+            state,
+            sealer,
+            data: &config.local.data_directory,
+            now,
+            has_exchange_file: config.exchange_file.is_some(),
+            of_file: config.file_items.clone(),
+            stated: BTreeSet::new(),
+            admin_changes: None,
+            records: BTreeMap::new(),
+            kept: BTreeSet::new(),
+        }
     }
 
     /// The configuration without what would undo a change made through the admin API.
     pub fn of(&mut self, config: &Config) -> Result<Config> {
+        let mut items = config.venue.stated_items();
+        if config.is_given(IDEMPOTENCY_WINDOW) {
+            items.push(Item::IdempotencyWindow);
+        }
+        for item in items.into_iter().filter(|item| item.is_only_configured()) {
+            self.stated.insert(item.id());
+            if self.of_file.contains(&item.id()) {
+                self.record(item, &[]);
+            }
+        }
         let mut config = config.clone();
         let venue = &mut config.venue;
         venue.instruments.iter_mut().try_for_each(|it| self.instrument(it))?;
@@ -75,10 +97,29 @@ impl<'a> Changes<'a> {
         }
         for configured in std::mem::take(&mut venue.keys) {
             for key in configured.complete(self.sealer, self.state)? {
+                // The generated key of a removed one is listed only while it exists.
+                if key.settings.is_some() || key.key == configured.key {
+                    self.of_file.insert(Item::Key(key.key).id());
+                }
                 venue.keys.extend(self.key(&key)?);
             }
         }
         Ok(config)
+    }
+
+    /// The part of the demo's venue that returns, because the file no longer overrides it.
+    pub fn returning_from(&self, mut demo: Venue) -> Venue {
+        let returns = |item: Item| {
+            let provenance = self.state.configuration.get(&item.id()).map(Provenance::of);
+            provenance == Some(Provenance::File) && !self.of_file.contains(&item.id())
+        };
+        demo.instruments.retain(|listed| returns(Item::Instrument(listed.definition.symbol)));
+        demo.accounts.retain(|account| returns(Item::Account(account.name)));
+        demo.fees.retain(|fees| returns(Item::Fees(fees.scope, fees.name)));
+        demo.risk.retain(|risk| returns(Item::Risk(risk.account, risk.symbol)));
+        let charges_in_quote = demo.charges_in_quote.filter(|_| returns(Item::CommissionAsset));
+        let Venue { instruments, accounts, fees, risk, .. } = demo;
+        Venue { instruments, accounts, fees, risk, charges_in_quote, ..Venue::default() }
     }
 
     /// The number of items that stay different from the file.
@@ -89,26 +130,46 @@ impl<'a> Changes<'a> {
     /// The commands that record the file. They go after those that apply it, so that an interrupted start is
     /// repeated.
     pub fn into_records(mut self) -> Vec<Command> {
-        self.record(COMPLETE, FieldChecksums::default());
-        self.record(COMPLETE_VERSION_5, FieldChecksums::default());
-        self.records
+        if self.has_exchange_file {
+            self.give_up_missing_items();
+        }
+        let has_provenance = self.has_exchange_file || !self.is_before_upgrade();
+        let complete = [
+            (COMPLETE_VERSION_5, FieldChecksums::default()),
+            (COMPLETE, Provenance::Other.record(&[has_provenance.into()])),
+        ];
+        let envelope = Envelope::INTERNAL;
+        (self.records.into_iter().chain(complete))
+            .filter(|(item, fields)| self.state.configuration.get(item) != Some(fields))
+            .map(|(item, fields)| RecordConfiguration { envelope, item, fields }.into())
+            .collect()
+    }
+
+    /// An item that the file lacks and that has not ended is the admin API's now, or a flag's. It keeps its checksums,
+    /// so that the same line put back undoes nothing.
+    fn give_up_missing_items(&mut self) {
+        for (id, record) in &self.state.configuration {
+            let was_in_file =
+                matches!(Provenance::of(record), Provenance::File | Provenance::OtherSite);
+            if was_in_file && !self.of_file.contains(id) {
+                self.records.entry(*id).or_insert(Provenance::Other.record(record));
+            }
+        }
     }
 
     /// A mirror's policy, merged from the file's policy and the current one.
     pub fn mirror(&mut self, symbol: Symbol, file: MirrorPolicy) -> Result<MirrorPolicy> {
         let state = self.state.mirrors.get(&symbol).copied().unwrap_or(file);
-        Ok(merge!(
-            self,
-            Item::Mirror(symbol),
-            file,
-            state,
-            [impact],
-            [impact_ms],
-            [queue],
-            [crossing],
-            [depth],
-            [withdrawn_status]
-        ))
+        self.of_file.insert(Item::Mirror(symbol).id());
+        self.merge(Item::Mirror(symbol), file, state)
+    }
+
+    /// Takes each field from the file if the file has changed it, and from the state otherwise.
+    fn merge<T: Fields<N>, const N: usize>(&mut self, item: Item, file: T, state: T) -> Result<T> {
+        let changed = self.changed(item, file.checksums(), file == state)?;
+        let merged = state.with(&file, changed);
+        self.note_kept(item, file != merged);
+        Ok(merged)
     }
 
     fn instrument(&mut self, wanted: &mut Instrument) -> Result<()> {
@@ -122,34 +183,19 @@ impl<'a> Changes<'a> {
             wanted.status_given = is_changed;
             self.note_kept(item, !is_changed);
         }
+        self.list_again(wanted);
         if let Some(file) = wanted.trading {
             let state =
                 current.map(|_| self.state.trading.get(&symbol).copied().unwrap_or_default());
-            wanted.trading = Some(merge!(
-                self,
-                Item::Trading(symbol),
-                file,
-                state.unwrap_or(file),
-                [bid_limit_up],
-                [bid_limit_down],
-                [ask_limit_up],
-                [ask_limit_down],
-                [external_reference.0],
-                [bucket_width_ms, bucket_count],
-                [volatility_band, volatility_minutes, volatility_auction_s]
-            ));
+            wanted.trading =
+                Some(self.merge(Item::Trading(symbol), file, state.unwrap_or(file))?);
         }
         if let Some(file) = wanted.lending {
             let state = if current.is_some() { self.state.lending_terms(&symbol) } else { file };
-            let item = Item::Lending(symbol);
-            wanted.lending = Some(merge!(self, item, file, state, [fee_rate], [borrowable.0]));
+            wanted.lending = Some(self.merge(Item::Lending(symbol), file, state)?);
         }
         if let Some(file) = wanted.calendar {
-            let state = Schedule::of(
-                self.state.calendars.get(&symbol),
-                self.state.trading_days.get(&symbol),
-            );
-            let is_same = current.is_none() || state == file;
+            let is_same = current.is_none() || schedule_of(&symbol, self.state) == file;
             let item = Item::Calendar(symbol);
             let [is_changed] = self.changed(item, [calendar_checksum(&file)], is_same)?;
             wanted.calendar = is_changed.then_some(file);
@@ -160,21 +206,30 @@ impl<'a> Changes<'a> {
 
     fn margin(&mut self, file: MarginRates) -> Result<MarginRates> {
         let state = if self.state.rules.is_some() { self.state.margin_rates } else { file };
-        Ok(merge!(
-            self,
-            Item::Margin,
-            file,
-            state,
-            [initial],
-            [maintenance_long],
-            [maintenance_short]
-        ))
+        self.merge(Item::Margin, file, state)
+    }
+
+    /// An instrument that was delisted by its deletion returns in its current phase, unless it was halted.
+    fn list_again(&self, wanted: &mut Instrument) {
+        let symbol = wanted.definition.symbol;
+        let Some(record) = self.state.configuration.get(&Item::Instrument(symbol).id()) else {
+            return;
+        };
+        if Provenance::of(record) != Provenance::Ended || !self.state.is_delisted(&symbol) {
+            return;
+        }
+        let halts = [InstrumentStatus::Halt, InstrumentStatus::CancelOnly];
+        let halt = halts.into_iter().find(|status| *status as u32 == record[0]);
+        let phase = wanted.calendar.and_then(|schedule| schedule.calendar.status_at(self.now));
+        wanted.definition.status = halt.or(phase).unwrap_or(wanted.definition.status);
+        wanted.status_given = true;
     }
 
     fn filters(&mut self, wanted: &mut InstrumentDefinition) -> Result<()> {
         let values =
             |it: &InstrumentDefinition| Adjustable::ALL.map(|value| value.get(&it.filters));
-        let (item, file) = (Item::Filters(wanted.symbol), values(wanted));
+        let item = Item::Instrument(wanted.symbol);
+        let file = values(wanted);
         let state = self.state.instruments.get(&wanted.symbol).map_or(file, values);
         let changed = self.changed(item, file.map(|value| checksum(&[value])), file == state)?;
         for ((value, current), is_changed) in Adjustable::ALL.into_iter().zip(state).zip(changed) {
@@ -188,13 +243,8 @@ impl<'a> Changes<'a> {
 
     fn fees(&mut self, wanted: &mut Fees) -> Result<()> {
         let Fees { scope, name, rates: file, .. } = *wanted;
-        let state = match scope {
-            FeeScope::Venue => self.state.venue_fees,
-            FeeScope::Instrument => self.state.instrument_fees.get(&name).copied(),
-            FeeScope::Account => self.state.account_fees.get(&name).copied(),
-        };
-        let state = state.filter(|_| self.state.rules.is_some()).unwrap_or(file);
-        wanted.rates = merge!(self, Item::Fees(scope, name), file, state, [maker], [taker]);
+        let state = self.state.fees(scope, &name).filter(|_| self.state.rules.is_some());
+        wanted.rates = self.merge(Item::Fees(scope, name), file, state.unwrap_or(file))?;
         Ok(())
     }
 
@@ -220,8 +270,7 @@ impl<'a> Changes<'a> {
             state.trade_group = current.trade_group;
             state.permissions = current.permissions & !account_permission::SHORT_SALES;
         }
-        let item = Item::Account(wanted.name);
-        *wanted = merge!(self, item, wanted.clone(), state, [trade_group], [permissions]);
+        *wanted = self.merge(Item::Account(wanted.name), wanted.clone(), state)?;
         Ok(())
     }
 
@@ -231,16 +280,8 @@ impl<'a> Changes<'a> {
             || !account.is_empty() && !self.state.accounts.contains_key(&account)
             || !symbol.is_empty() && !self.state.instruments.contains_key(&symbol);
         let current = self.state.risk.get(&(account, symbol)).copied().unwrap_or_default();
-        wanted.limits = merge!(
-            self,
-            Item::Risk(account, symbol),
-            file,
-            if is_new { file } else { current },
-            [order_notional_max.0],
-            [open_orders_max],
-            [day_quantity_max.0],
-            [collar]
-        );
+        let state = if is_new { file } else { current };
+        wanted.limits = self.merge(Item::Risk(account, symbol), file, state)?;
         Ok(())
     }
 
@@ -259,14 +300,13 @@ impl<'a> Changes<'a> {
             Material::PublicKey(der) => der,
             Material::GeneratedSecret => unreachable!("the key has its secret"),
         };
-        let keyed = |parts: &[&[u8]]| self.sealer.digest(parts).map(u32::from_le_bytes);
+        let [of_material, of_sealer] = self.material_checksums(&wanted.key, material)?;
         let checksums = [
             1,
             hash_bytes(wanted.account.as_bytes(), 0) as u32,
             checksum(&[file.permissions.into()]),
-            keyed(&[b"configured key", wanted.key.as_bytes(), material])?,
-            // This one detects another `secret.key`, which makes the previous checksum meaningless.
-            keyed(&[b"configured key"])?,
+            of_material,
+            of_sealer,
             // Earlier releases have recorded 0 here.
             if file.fix_senders.is_empty() {
                 0
@@ -310,6 +350,32 @@ impl<'a> Changes<'a> {
         Ok(merged)
     }
 
+    /// The second checksum detects another `secret.key`, which makes the first one meaningless.
+    fn material_checksums(&self, key: &ApiKey, material: &[u8]) -> Result<[u32; 2]> {
+        let keyed = |parts: &[&[u8]]| self.sealer.digest(parts).map(u32::from_le_bytes);
+        Ok([keyed(&[b"configured key", key.as_bytes(), material])?, keyed(&[b"configured key"])?])
+    }
+
+    /// Whether a key of the state is the recorded one, and not one that the admin API has made under its name.
+    pub(super) fn has_recorded_material(
+        &self,
+        key: &ApiKey,
+        record: &FieldChecksums,
+    ) -> Result<bool> {
+        let [is_added, _, _, recorded_material, recorded_sealer, ..] = *record;
+        let current = &self.state.keys[key];
+        let stored = current.material.as_bytes();
+        let [of_material, of_sealer] = if current.kind == KeyKind::Hmac {
+            let Ok(joined) = self.sealer.unseal(stored, key.as_bytes()) else {
+                return Ok(is_added == 1);
+            };
+            self.material_checksums(key, FixSenders::split(joined.as_bytes()).0)?
+        } else {
+            self.material_checksums(key, stored)?
+        };
+        Ok(is_added == 1 && (of_material == recorded_material || of_sealer != recorded_sealer))
+    }
+
     /// Converts a key of the state to the file's form. A secret that cannot be unsealed is replaced by the
     /// file's.
     fn as_configured(
@@ -342,20 +408,24 @@ impl<'a> Changes<'a> {
         fields: [u32; N],
         is_same: bool,
     ) -> Result<[bool; N]> {
-        let id = item.id();
-        self.record(id, std::array::from_fn(|at| fields.get(at).copied().unwrap_or(0)));
-        Ok(match self.state.configuration.get(&id) {
+        self.stated.insert(item.id());
+        self.record(item, &fields);
+        Ok(match self.state.configuration.get(&item.id()) {
             _ if is_same => [true; N],
+            Some(before) if Provenance::of(before) == Provenance::Ended => [true; N],
             Some(before) => std::array::from_fn(|at| before.get(at) != fields.get(at)),
             None if self.is_new_in_file(item) => [true; N],
-            None => {
-                let changes = match &mut self.admin_changes {
-                    Some(changes) => changes,
-                    unread => unread.insert(AdminChanges::read(self.data)?),
-                };
-                [!changes.may_contain(item); N]
-            }
+            None => [!self.may_be_set_by_admin(item)?; N],
         })
+    }
+
+    /// For an item without a record. The first call reads the whole log.
+    pub(super) fn may_be_set_by_admin(&mut self, item: Item) -> Result<bool> {
+        let changes = match &mut self.admin_changes {
+            Some(changes) => changes,
+            unread => unread.insert(AdminChanges::read(self.data)?),
+        };
+        Ok(changes.may_contain(item))
     }
 
     /// Whether an item that was never recorded must be new in the file, or else cannot have been set otherwise.
@@ -372,10 +442,42 @@ impl<'a> Changes<'a> {
         self.state.configuration.contains_key(&COMPLETE)
     }
 
-    fn record(&mut self, item: u64, fields: FieldChecksums) {
-        if self.state.configuration.get(&item) != Some(&fields) {
-            self.records
-                .push(RecordConfiguration { envelope: Envelope::INTERNAL, item, fields }.into());
+    /// Whether a release before 0.12 was the last to apply a file, so that no record has its [`Provenance`].
+    pub(super) fn is_before_upgrade(&self) -> bool {
+        match self.state.configuration.get(&COMPLETE) {
+            Some([has_provenance, ..]) => *has_provenance == 0,
+            None => self.state.rules.is_some_and(|rules| rules < RULES_OPERATIONS),
+        }
+    }
+
+    pub(super) fn state(&self) -> &'a VenueState {
+        self.state
+    }
+
+    pub(super) fn sealer(&self) -> &'a Sealer {
+        self.sealer
+    }
+
+    pub(super) fn is_stated(&self, item: Item) -> bool {
+        self.stated.contains(&item.id())
+    }
+
+    fn record(&mut self, item: Item, checksums: &[u32]) {
+        let is_of_file = self.of_file.contains(&item.id());
+        let provenance = if is_of_file { Provenance::File } else { Provenance::Other };
+        self.records.insert(item.id(), provenance.record(checksums));
+    }
+
+    /// Leaves the record of an item as it is, although the file does not state the item.
+    pub(super) fn keep_record(&mut self, item: Item) {
+        self.of_file.insert(item.id());
+    }
+
+    /// Records that an item has ended, unless the log has that already, or the demo states it in the file's place.
+    pub(super) fn record_end(&mut self, id: u64, fields: &[u32]) {
+        let provenance = self.state.configuration.get(&id).map(Provenance::of);
+        if provenance != Some(Provenance::Ended) && !self.stated.contains(&id) {
+            self.records.insert(id, Provenance::Ended.record(fields));
         }
     }
 
@@ -384,8 +486,14 @@ impl<'a> Changes<'a> {
     }
 }
 
+pub(super) fn schedule_of(symbol: &Symbol, state: &VenueState) -> Schedule {
+    Schedule::of(state.calendars.get(symbol), state.trading_days.get(symbol))
+}
+
 /// That of a weekly calendar in UTC covers only the entries, as in the logs of earlier releases.
-fn calendar_checksum(Schedule { calendar, has_trading_days, price_limit }: &Schedule) -> u32 {
+pub(super) fn calendar_checksum(
+    Schedule { calendar, has_trading_days, price_limit }: &Schedule,
+) -> u32 {
     let mut numbers = Vec::new();
     for entry in calendar.entries {
         numbers.extend([entry.weekdays.into(), entry.second.into(), entry.status as u128]);
@@ -406,9 +514,4 @@ fn calendar_checksum(Schedule { calendar, has_trading_days, price_limit }: &Sche
         numbers.push((*price_limit).into());
     }
     checksum(&numbers)
-}
-
-fn checksum(values: &[u128]) -> u32 {
-    let bytes: Vec<u8> = values.iter().flat_map(|value| value.to_le_bytes()).collect();
-    hash_bytes(&bytes, 0) as u32
 }

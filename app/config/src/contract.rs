@@ -49,13 +49,6 @@ impl Venue {
         self.risk.retain(|it| !removed.contains(&it.symbol));
     }
 
-    /// Drops all contracts, and the deposits to their wallets.
-    pub fn remove_futures(&mut self) {
-        let wallets: Vec<AssetName> = self.contracts().map(|it| it.definition.quote).collect();
-        self.deposits.retain(|it| !wallets.contains(&it.asset));
-        self.remove_contracts(|_| true);
-    }
-
     pub fn contracts(&self) -> impl Iterator<Item = &Instrument> {
         self.instruments.iter().filter(|it| it.contract.is_some())
     }

@@ -10,7 +10,8 @@ use protocol::instrument::{AssetName, PercentPrice, Symbol, filter};
 use protocol::{Amount, InstrumentDefinition, Price, SCALE, Text};
 
 use super::filters::filters;
-use super::generated::{self, Prices};
+use super::generated;
+use super::instrument_table::Instrument;
 use super::reader::{Item, Result, Section};
 use super::rules;
 use crate::history;
@@ -73,15 +74,8 @@ pub(super) fn add_default_price_band(definition: &mut InstrumentDefinition) {
     }
 }
 
-pub(super) struct ContractTable {
-    pub(super) definition: InstrumentDefinition,
-    pub(super) terms: ContractDefinition,
-    pub(super) status_given: bool,
-    pub(super) history_seed: Option<u32>,
-    pub(super) prices: Prices,
-}
-
-pub(super) fn read(mut section: Section<'_, '_>) -> Result<ContractTable> {
+pub(super) fn read(mut section: Section<'_, '_>) -> Result<Instrument> {
+    let source = section.source();
     let symbol: Symbol = section.need("symbol", "\"BTCUSDT.P\"")?.name()?;
     section.path = format!("contract.{symbol}");
     let base: AssetName = section.need("base", "\"BTC\"")?.noted(Item::name)?;
@@ -110,7 +104,13 @@ pub(super) fn read(mut section: Section<'_, '_>) -> Result<ContractTable> {
     let history_seed = history::seed(&mut section, &definition)?;
     let prices = generated::read(&mut section, &definition, None)?;
     section.finish()?;
-    Ok(ContractTable { definition, terms, status_given: status.is_some(), history_seed, prices })
+    Ok(Instrument {
+        contract: Some(terms),
+        status_given: status.is_some(),
+        history_seed,
+        prices,
+        ..Instrument::new(definition, source)
+    })
 }
 
 fn name<const N: usize>(
@@ -133,9 +133,7 @@ fn first_mark(item: &Item<'_, '_>) -> Result<Price> {
 }
 
 fn read_terms(section: &mut Section<'_, '_>, terms: &mut ContractDefinition) -> Result<()> {
-    if let Some(item) = section.take("index") {
-        terms.index_symbol = item.noted(Item::name)?;
-    }
+    terms.index_symbol = section.optional("index", Item::name)?.unwrap_or(terms.index_symbol);
     let shown = |rate: u32| quoted(&decimal_text(rate.into()));
     let (key, rate) = ("funding_rate", terms.funding_rate);
     terms.funding_rate = section.value(key, rate, &shown(rate as u32), funding_rate)?;

@@ -17,6 +17,7 @@ pub(crate) fn instrument_fields(definition: &InstrumentDefinition) -> Vec<(Strin
         put(&snake_case(capability.json), (definition.flags & capability.bit != 0).to_string());
     }
     put("stock", definition.is_stock().to_string());
+    put("commission_in_cash", definition.pays_commission_in_cash().to_string());
     put("permissions", permission_names(definition.permissions).join(" "));
     put("default_self_trade_prevention_mode", definition.default_stp_mode.to_string());
     let modes = StpMode::names(definition.allowed_stp_modes).join(" ");

@@ -154,7 +154,8 @@ fn instrument(mut section: Section<'_, '_>, symbol: Symbol, base: AssetName) -> 
     filters(&mut section, &mut definition)?;
     let trading =
         section.take("trading").map(|item| rules::trading(item.section()?)).transpose()?;
-    let calendar = section.take("calendar").map(|item| calendar::read(&item)).transpose()?;
+    let calendar =
+        section.take("calendar").map(|item| calendar::read(&item, &definition)).transpose()?;
     let lending = short_sales::read_lending(&mut section, &definition)?;
     let history_seed = history::seed(&mut section, &definition)?;
     let prices = generated::read(&mut section, &definition, calendar.as_ref())?;

@@ -3,7 +3,8 @@
 //! The layers, where later ones win: defaults, the file, the environment (`OUTCRY_LOG_DURABILITY`), flags.
 //! The environment and flags affect only the local settings. The venue enters the log as commands, which
 //! [`plan()`] computes by comparing the configuration with the state from the event log.
-//! [`Changes`] first removes anything that would undo an operator's decision.
+//! [`Changes`] first removes anything that would undo an operator's decision, and [`Deletions`] adds the end of what
+//! the file no longer has.
 //! docs/reference/configuration.md lists every key.
 
 mod admin_changes;
@@ -12,9 +13,11 @@ pub mod certificate;
 mod changes;
 pub mod contract;
 mod contract_table;
+mod deletions;
 mod dry_run;
 mod fault;
 mod fee_values;
+mod fields;
 mod filters;
 mod fix_senders;
 pub mod generated;
@@ -22,11 +25,13 @@ pub mod history;
 pub mod import;
 mod instrument_fields;
 mod instrument_table;
+mod item;
 mod key;
 pub mod local;
 mod mirror;
 mod names;
 pub mod plan;
+mod rate_limits;
 mod reader;
 mod removed;
 mod rules;
@@ -42,20 +47,23 @@ mod tests;
 
 pub use admin_changes::START_SLOT;
 pub use changes::Changes;
+pub use deletions::{Deletions, KeyText};
 pub use gateway_core::calendar::Schedule;
 pub use key::{Material, SECRET_LENGTH_MAX, generated_secret};
 pub use local::{Durability, Fused, Local, LogFormat, SETTINGS};
 pub use mirror::Mirror;
 pub use plan::{Plan, PlanError, plan, plan_with_demo};
 pub use reader::Names;
-pub use removed::still_in_force;
 pub use source::{ConfigError, EffectiveValue, FileLocation, Source};
-pub use venue::{Account, Deposit, Fees, Instrument, Key, Limits, RateLimit, Risk, Venue};
+pub use venue::{Account, Deposit, Fees, Instrument, Key, RateLimit, Risk, Venue};
 
-use local::Layers;
+use item::Item;
+use local::{IDEMPOTENCY_WINDOW, Layers};
 use reader::{Document, Section, Shown};
+use std::collections::BTreeSet;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use cli_support::open;
 use cli_support::open::Kind;
@@ -89,6 +97,10 @@ pub struct Config {
     /// The fault rules that are in force from the start, with their names.
     pub fault_rules: Vec<(String, gateway_faults::Rule)>,
     effective: Vec<EffectiveValue>,
+    /// The file's name, if it has more than local settings. Only such a file ends what it lacks.
+    exchange_file: Option<Arc<str>>,
+    /// The ids of the items that the file states. Flags may add others to `venue` later.
+    file_items: BTreeSet<u64>,
 }
 
 /// Reads one file, without environment and flags. `name` is the file's name in messages.
@@ -221,7 +233,14 @@ fn read(
             source: Source::Default,
         });
     }
-    Ok(Config { local, venue, fault_rules, effective })
+    let exchange_file =
+        file.filter(|_| venue != venue::default_venue()).map(|(_, name)| name.into());
+    let mut file_items = BTreeSet::from_iter(venue.stated_items().into_iter().map(Item::id));
+    let is_in_file = |value: &EffectiveValue| matches!(value.source, Source::File(_));
+    if effective.iter().any(|value| value.key == IDEMPOTENCY_WINDOW && is_in_file(value)) {
+        file_items.insert(Item::IdempotencyWindow.id());
+    }
+    Ok(Config { local, venue, fault_rules, effective, exchange_file, file_items })
 }
 
 impl Config {

@@ -1,17 +1,18 @@
 //! The configuration plan: the commands that start-up proposes to bring the state to the configuration.
 //!
-//! Anything that the configuration does not mention is left alone. A difference that no command can resolve
-//! fails the plan, with the line of the file.
+//! Anything that the configuration does not state is left alone, so [`crate::Deletions`] states the defaults of deleted
+//! items. A difference that no command can resolve fails the plan, with the line of the file.
 
 use super::contract::{DEFAULT_RATES, DEMO_WALLET, INSURANCE_ACCOUNT, collision};
 use super::instrument_fields::instrument_fields;
 use super::key::Material;
 use super::local::IDEMPOTENCY_WINDOW;
 use super::rules::{risk_text, rules_fields};
-use super::short_sales::{lending_step, margin_step};
+use super::short_sales::{lending_text, margin_text};
 use super::source::{ConfigError, Source};
-use super::venue::{Deposit, Fees, Instrument, Key, KeySettings, Limits, RateLimit, Risk, Venue};
-use super::{Account, Config, calendar, fix_senders, history, names};
+use super::venue::{ACCOUNT_PERMISSIONS, KEY_PERMISSIONS};
+use super::venue::{Deposit, Fees, Instrument, Key, KeySettings, RateLimit, Risk, Venue};
+use super::{Account, Config, calendar, fix_senders, history, names, venue_limits};
 use engine::RULES_VERSION;
 use gateway_core::calendar::Schedule;
 use gateway_core::exchange_info::shape::{FILTERS, decimal_text};
@@ -24,6 +25,7 @@ use protocol::event::TransferExecuted;
 use protocol::futures::{ContractDefinition, DefineContract};
 use protocol::instrument::{AssetName, Symbol};
 use protocol::price_model::PriceModel;
+use protocol::short_sales::{LendingTerms, MarginRates, SetLendingTerms, SetMarginRates};
 use protocol::{
     Amount, Bytes, Command, Envelope, FeeScope, InstrumentDefinition, KeyKind, RateLimitKind,
     TransferDirection,
@@ -62,24 +64,13 @@ impl Plan {
         self.is_new.then(|| genesis.into())
     }
 
-    /// The plan's text, and below it the differences from the file that a start leaves alone: those that the admin
-    /// API has made, and the settings that were `removed` from the file.
-    pub fn text_with_differences(&self, kept: Option<&Plan>, removed: &[String]) -> String {
-        let is_as_configured = kept.is_none() && removed.is_empty();
-        let mut text = if self.is_empty() && !is_as_configured {
-            "nothing to propose\n".to_owned()
-        } else {
-            self.to_string()
-        };
-        if let Some(kept) = kept {
-            text += "not applied, because the admin API has changed it and the file has not:\n";
-            let lines = kept.steps.iter().flat_map(|step| step.text.lines());
-            text.extend(lines.map(|line| format!("  {line}\n")));
-        }
-        if !removed.is_empty() {
-            text += "no longer in the file, but still in force:\n";
-            text.extend(removed.iter().map(|line| format!("  {line}\n")));
-        }
+    /// The plan's text, and below it the differences from the file that the admin API has made, and a start keeps.
+    pub fn text_with_differences(&self, kept: &Plan) -> String {
+        let mut text =
+            if self.is_empty() { "nothing to propose\n".to_owned() } else { self.to_string() };
+        text += "not applied, because the admin API has changed it and the file has not:\n";
+        let lines = kept.steps.iter().flat_map(|step| step.text.lines());
+        text.extend(lines.map(|line| format!("  {line}\n")));
         text
     }
 
@@ -145,6 +136,7 @@ pub fn plan_with_demo(
     check_names(&[&config.venue, &demo.venue], state)?;
     let mut spot = demo.clone();
     spot.venue.remove_contracts(|_| true);
+    spot.venue.stocks_pay_in_shares |= config.venue.stocks_pay_in_shares;
     let configured = compare(config, &[], state, sealer)?;
     let of_demo = compare(&spot, &config.venue.accounts, state, sealer)?;
     let mut contracts = Planner::new(state, sealer);
@@ -192,8 +184,9 @@ fn compare(
     state: &VenueState,
     sealer: &Sealer,
 ) -> Result<Plan, PlanError> {
-    let mut planner = Planner::new(state, sealer);
     let venue = &config.venue;
+    let stocks_pay_in_shares = venue.stocks_pay_in_shares;
+    let mut planner = Planner { stocks_pay_in_shares, ..Planner::new(state, sealer) };
     let is_new = state.rules.is_none();
     planner.rules();
     for instrument in venue.instruments.iter().filter(|it| it.contract.is_none()) {
@@ -202,17 +195,9 @@ fn compare(
         instrument.history_seed.iter().for_each(|seed| planner.history(instrument, *seed));
         instrument.trading.iter().for_each(|rules| planner.trading(symbol, *rules));
         instrument.calendar.iter().for_each(|calendar| planner.calendar(instrument, calendar));
-        if let Some((command, text)) =
-            instrument.lending.and_then(|terms| lending_step(symbol, terms, state))
-        {
-            planner.propose(command, text);
-        }
+        instrument.lending.iter().for_each(|terms| planner.lending(symbol, *terms));
     }
-    if let Some(margin) = &venue.margin
-        && let Some((command, text)) = margin_step(margin.rates, state)
-    {
-        planner.at(&margin.source).propose(command, text);
-    }
+    venue.margin.iter().for_each(|margin| planner.at(&margin.source).margin(margin.rates));
     venue.assets.iter().for_each(|name| planner.at(&Source::Default).asset(*name));
     venue.accounts.iter().for_each(|it| planner.at(&it.source).account(it));
     venue.accounts.iter().for_each(|it| planner.at(&it.source).bnb_burn(it));
@@ -247,6 +232,7 @@ struct Planner<'p> {
     conflicts: Vec<ConfigError>,
     /// The text of each change of a calendar, with the first symbol that has it.
     calendar_changes: BTreeMap<String, Symbol>,
+    stocks_pay_in_shares: bool,
 }
 
 const ENVELOPE: Envelope = Envelope::INTERNAL;
@@ -260,6 +246,7 @@ impl<'p> Planner<'p> {
             steps: Vec::new(),
             conflicts: Vec::new(),
             calendar_changes: BTreeMap::new(),
+            stocks_pay_in_shares: false,
         }
     }
 
@@ -326,6 +313,9 @@ impl<'p> Planner<'p> {
 
     fn instrument(&mut self, wanted: &Instrument) {
         let mut definition = wanted.definition;
+        if self.stocks_pay_in_shares && definition.is_stock() {
+            definition.flags |= protocol::instrument::flag::COMMISSION_IN_SHARES;
+        }
         let symbol = definition.symbol;
         let kind = if wanted.contract.is_some() { "contract" } else { "instrument" };
         let Some(current) = self.state.instruments.get(&symbol) else {
@@ -356,16 +346,10 @@ impl<'p> Planner<'p> {
         let (mut old, mut new) = (instrument_fields(current), instrument_fields(&definition));
         old.extend(terms.into_iter().flat_map(contract_fields));
         new.extend(wanted.contract.iter().flat_map(contract_fields));
-        let changes: Vec<String> = old
-            .iter()
-            .zip(&new)
-            .filter(|((_, old), (_, new))| old != new)
-            .map(|((key, old), (_, new))| format!("~ {kind} {symbol} {key}  {old} → {new}"))
-            .collect();
-        let text = match changes.is_empty() {
-            true => format!("~ {kind} {symbol} in what its absent filters hold"),
-            false => changes.join("\n"),
-        };
+        let mut text = changed_lines(&format!("{kind} {symbol}"), &old, &new);
+        if text.is_empty() {
+            text = format!("~ {kind} {symbol} in what its absent filters hold");
+        }
         if definition != *current || wanted.contract.as_ref() != terms {
             self.define(wanted, definition, text);
         }
@@ -569,16 +553,19 @@ impl<'p> Planner<'p> {
         self.propose(command, text);
     }
 
-    fn venue_limits(&mut self, wanted: &Limits) {
+    fn venue_limits(&mut self, wanted: &BTreeMap<&str, u32>) {
         let current = self.state.limits;
-        let limits = wanted.over(current);
-        let both = venue_limit_fields(&current).into_iter().zip(venue_limit_fields(&limits));
-        let changes: Vec<String> = both
-            .filter(|((_, old), (_, new))| old != new)
-            .map(|((key, old), (_, new))| format!("~ venue {key}  {old} → {new}"))
-            .collect();
-        if !changes.is_empty() {
-            self.propose(SetVenueLimits { envelope: ENVELOPE, limits }, changes.join("\n"));
+        let mut limits = current;
+        for (key, limit) in venue_limits::by_key(&mut limits) {
+            *limit = wanted.get(key).copied().unwrap_or(*limit);
+        }
+        if limits != current {
+            let text = changed_lines(
+                "venue",
+                &venue_limits::fields(current),
+                &venue_limits::fields(limits),
+            );
+            self.propose(SetVenueLimits { envelope: ENVELOPE, limits }, text);
         }
     }
 
@@ -600,14 +587,27 @@ impl<'p> Planner<'p> {
 
     fn trading(&mut self, symbol: Symbol, rules: TradingRules) {
         let current = self.state.trading.get(&symbol).copied().unwrap_or_default();
-        let both = rules_fields(&current).into_iter().zip(rules_fields(&rules));
-        let changes: Vec<String> = both
-            .filter(|((_, old), (_, new))| old != new)
-            .map(|((key, old), (_, new))| format!("~ trading of {symbol} {key}  {old} → {new}"))
-            .collect();
-        if !changes.is_empty() {
-            let command = SetTradingRules { envelope: ENVELOPE, symbol, rules };
-            self.propose(command, changes.join("\n"));
+        let subject = format!("trading of {symbol}");
+        let text = changed_lines(&subject, &rules_fields(&current), &rules_fields(&rules));
+        if !text.is_empty() {
+            self.propose(SetTradingRules { envelope: ENVELOPE, symbol, rules }, text);
+        }
+    }
+
+    fn lending(&mut self, symbol: Symbol, terms: LendingTerms) {
+        let current = self.state.lending_terms(&symbol);
+        if terms != current {
+            let change = format!("{} → {}", lending_text(current), lending_text(terms));
+            let text = format!("~ lending of {symbol}  {change}");
+            self.propose(SetLendingTerms { envelope: ENVELOPE, symbol, terms }, text);
+        }
+    }
+
+    fn margin(&mut self, rates: MarginRates) {
+        let current = self.state.margin_rates;
+        if rates != current {
+            let text = format!("~ margin  {} → {}", margin_text(current), margin_text(rates));
+            self.propose(SetMarginRates { envelope: ENVELOPE, rates }, text);
         }
     }
 
@@ -707,53 +707,51 @@ impl<'p> Planner<'p> {
     }
 }
 
-pub(crate) fn venue_limit_fields(limits: &VenueLimits) -> [(&'static str, u32); 4] {
-    [
-        ("open_orders_max", limits.open_orders_max),
-        ("algo_orders_max", limits.algo_orders_max),
-        ("iceberg_orders_max", limits.iceberg_orders_max),
-        ("order_lists_max", limits.order_lists_max),
-    ]
+/// One line for each field that differs. Both lists have the same keys in the same order.
+fn changed_lines<K, V>(subject: &str, old: &[(K, V)], new: &[(K, V)]) -> String
+where
+    K: fmt::Display,
+    V: fmt::Display + PartialEq,
+{
+    let mut lines = Vec::new();
+    for ((key, old), (_, new)) in old.iter().zip(new) {
+        if old != new {
+            lines.push(format!("~ {subject} {key}  {old} → {new}"));
+        }
+    }
+    lines.join("\n")
 }
 
 fn amount_text(amount: Amount) -> String {
     decimal_text(amount.0.unsigned_abs())
 }
 
-fn rates_text(rates: Rates) -> String {
+pub(crate) fn rates_text(rates: Rates) -> String {
     let text = |rate: u32| decimal_text(u128::from(rate));
     format!("maker {} taker {}", text(rates.maker), text(rates.taker))
 }
 
-fn bit_names(set: u8, names: &[(u8, &str)]) -> String {
-    let members: Vec<&str> =
-        names.iter().filter(|(bit, _)| set & bit != 0).map(|(_, name)| *name).collect();
+fn bit_names(set: u8, names: &[(&str, u32)]) -> String {
+    let members = names.iter().filter(|(_, bit)| u32::from(set) & bit != 0);
+    let members = Vec::from_iter(members.map(|(name, _)| *name));
     format!("[{}]", members.join(" "))
 }
 
 fn account_text(trade_group: u32, permissions: u8) -> String {
-    const NAMES: &[(u8, &str)] = &[
-        (account_permission::TRADE, "TRADE"),
-        (account_permission::DEPOSIT, "DEPOSIT"),
-        (account_permission::WITHDRAW, "WITHDRAW"),
-    ];
     let group = match trade_group {
         0 => String::new(),
         group => format!("trade group {group} "),
     };
     let may_sell_short = permissions & account_permission::SHORT_SALES != 0;
     let short_sales = if may_sell_short { " with short sales" } else { "" };
-    format!("{group}{}{short_sales}", bit_names(permissions, NAMES))
+    format!("{group}{}{short_sales}", bit_names(permissions, ACCOUNT_PERMISSIONS))
 }
 
 fn key_text(account: &AccountName, kind: KeyKind, permissions: u8, senders: &FixSenders) -> String {
-    const NAMES: &[(u8, &str)] = &[
-        (key_permission::TRADE, "TRADE"),
-        (key_permission::USER_DATA, "USER_DATA"),
-        (key_permission::UNLIMITED, "UNLIMITED"),
-        (key_permission::SIGNED_ONLY, "SIGNED_ONLY"),
-    ];
-    let text = format!("of account {account} {kind} {}", bit_names(permissions, NAMES));
+    // No file can state this one: it comes with a generated key.
+    let signed_only = ("SIGNED_ONLY", u32::from(key_permission::SIGNED_ONLY));
+    let names = [KEY_PERMISSIONS, &[signed_only]].concat();
+    let text = format!("of account {account} {kind} {}", bit_names(permissions, &names));
     if senders.is_empty() { text } else { format!("{text}, FIX senders {senders}") }
 }
 

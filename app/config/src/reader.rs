@@ -96,16 +96,17 @@ pub(crate) struct Section<'r, 'd> {
 }
 
 impl<'r, 'd> Section<'r, 'd> {
+    fn new(
+        document: &'r Document<'d>,
+        path: String,
+        at: usize,
+        table: Option<&'r DeTable<'d>>,
+    ) -> Self {
+        Section { document, path, at, table, defaults: None, known: Vec::new() }
+    }
+
     pub(crate) fn top(document: &'r Document<'d>, table: &'r Spanned<DeTable<'d>>) -> Self {
-        let (path, at) = (String::new(), table.span().start);
-        Section {
-            document,
-            path,
-            at,
-            table: Some(table.get_ref()),
-            defaults: None,
-            known: Vec::new(),
-        }
+        Section::new(document, String::new(), table.span().start, Some(table.get_ref()))
     }
 
     /// An unread copy of this table, in which `defaults` supplies the missing keys.
@@ -150,6 +151,15 @@ impl<'r, 'd> Section<'r, 'd> {
         }
     }
 
+    /// The value of a key. It is recorded only if the table has it.
+    pub(crate) fn optional<T>(
+        &mut self,
+        key: &str,
+        read: impl FnOnce(&Item<'r, 'd>) -> Result<T>,
+    ) -> Result<Option<T>> {
+        self.take(key).map(|item| item.noted(read)).transpose()
+    }
+
     /// The value of a key, or its default. Either one is recorded.
     pub(crate) fn value<T>(
         &mut self,
@@ -171,14 +181,7 @@ impl<'r, 'd> Section<'r, 'd> {
     pub(crate) fn section(&mut self, key: &str) -> Result<Section<'r, 'd>> {
         match self.take(key) {
             Some(item) => item.section(),
-            None => Ok(Section {
-                document: self.document,
-                path: self.path_of(key),
-                at: self.at,
-                table: None,
-                defaults: None,
-                known: Vec::new(),
-            }),
+            None => Ok(Section::new(self.document, self.path_of(key), self.at, None)),
         }
     }
 
@@ -243,6 +246,18 @@ impl<'r, 'd> Section<'r, 'd> {
             filter.fields.iter().any(|field| field.json == key || snake_case(field.json) == key)
         };
         FILTERS.iter().find(|filter| self.known.contains(&filter.key()) && has_field(filter))
+    }
+
+    pub(crate) fn has(&self, key: &str) -> bool {
+        self.table.is_some_and(|table| table.keys().any(|name| name.get_ref() == key))
+    }
+
+    /// Whether the table has `remove = true`.
+    pub(crate) fn is_removed(&mut self) -> Result<bool> {
+        if !self.has("remove") {
+            return Ok(false);
+        }
+        self.need("remove", "true")?.noted(Item::flag)
     }
 
     pub(crate) fn is_absent(&self) -> bool {
@@ -414,17 +429,10 @@ impl<'r, 'd> Item<'r, 'd> {
     }
 
     pub(crate) fn section(&self) -> Result<Section<'r, 'd>> {
-        match self.value.get_ref() {
-            DeValue::Table(table) => Ok(Section {
-                document: self.document,
-                path: self.path.clone(),
-                at: self.value.span().start,
-                table: Some(table),
-                defaults: None,
-                known: Vec::new(),
-            }),
-            _ => Err(self.type_error("a table")),
-        }
+        let DeValue::Table(table) = self.value.get_ref() else {
+            return Err(self.type_error("a table"));
+        };
+        Ok(Section::new(self.document, self.path.clone(), self.value.span().start, Some(table)))
     }
 
     /// A name of at most `N` bytes, without spaces or invisible characters.

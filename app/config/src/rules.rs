@@ -12,6 +12,9 @@ const VOLATILITY_MINUTES_MAX: u32 = 60;
 
 /// `[instrument.trading]`; a key that is left out is no rule.
 pub(crate) fn trading(mut section: Section<'_, '_>) -> Result<TradingRules> {
+    if section.is_removed()? {
+        return Ok(TradingRules::default());
+    }
     let rules = TradingRules {
         bid_limit_up: multiple(&mut section, "bid_limit_up")?,
         bid_limit_down: multiple(&mut section, "bid_limit_down")?,

@@ -1,11 +1,9 @@
-//! The margin rates and a stock's lending terms: their parsing from the file, and their steps in a plan.
+//! The margin rates and a stock's lending terms: their parsing from the file, and their text in a plan.
 
 use gateway_core::exchange_info::shape::{Kind, decimal_text};
 use gateway_core::state::lending::{BORROW_FEE_MAX, UNLIMITED, borrowable_text};
-use node::venue::VenueState;
-use protocol::instrument::Symbol;
-use protocol::short_sales::{LendingTerms, MarginRates, SetLendingTerms, SetMarginRates};
-use protocol::{Envelope, InstrumentDefinition, Quantity, SCALE};
+use protocol::short_sales::{LendingTerms, MarginRates};
+use protocol::{InstrumentDefinition, Quantity, SCALE};
 
 use super::fee_values::{rate, rate_units};
 use super::reader::{Item, Result, Section};
@@ -85,33 +83,7 @@ fn borrowable(item: &Item<'_, '_>) -> Result<Quantity> {
     })
 }
 
-/// The command that sets these rates, and its text. `None` if they are in force.
-pub(crate) fn margin_step(
-    rates: MarginRates,
-    state: &VenueState,
-) -> Option<(SetMarginRates, String)> {
-    if rates == state.margin_rates {
-        return None;
-    }
-    let text = format!("~ margin  {} → {}", rates_text(state.margin_rates), rates_text(rates));
-    Some((SetMarginRates { envelope: Envelope::INTERNAL, rates }, text))
-}
-
-/// The command that sets these terms, and its text. `None` if they are in force.
-pub(crate) fn lending_step(
-    symbol: Symbol,
-    terms: LendingTerms,
-    state: &VenueState,
-) -> Option<(SetLendingTerms, String)> {
-    let current = state.lending_terms(&symbol);
-    if terms == current {
-        return None;
-    }
-    let text = format!("~ lending of {symbol}  {} → {}", terms_text(current), terms_text(terms));
-    Some((SetLendingTerms { envelope: Envelope::INTERNAL, symbol, terms }, text))
-}
-
-fn rates_text(rates: MarginRates) -> String {
+pub(crate) fn margin_text(rates: MarginRates) -> String {
     format!(
         "initial {} maintenance_long {} maintenance_short {}",
         decimal_text(rates.initial.into()),
@@ -120,7 +92,7 @@ fn rates_text(rates: MarginRates) -> String {
     )
 }
 
-fn terms_text(terms: LendingTerms) -> String {
+pub(crate) fn lending_text(terms: LendingTerms) -> String {
     let fee = decimal_text(terms.fee_rate.into());
     format!("borrow_fee {fee} borrowable {}", borrowable_text(terms.borrowable))
 }

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::sync::Arc;
 
-use strsim::damerau_levenshtein;
+use user_input::spelling;
 
 /// A location in a file. Line and column count from 1, and columns count characters.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -69,25 +69,17 @@ impl ConfigError {
 
 /// Returns ` (did you mean `…`?)` if a known name is close to `text`, and an empty string otherwise.
 pub(crate) fn did_you_mean<'n>(text: &str, known: impl IntoIterator<Item = &'n str>) -> String {
-    /// One character in this many may be wrong, missing or transposed.
-    const CHARACTERS_PER_TYPO: usize = 4;
     let text = text.to_lowercase().replace('-', "_");
-    let typos = |known: &str| {
-        let known = known.to_lowercase();
-        match known.rsplit('.').next() == Some(text.as_str()) {
-            true => 0,
-            false => damerau_levenshtein(&text, &known),
-        }
-    };
     // It resembles the section `latency`, which is not meant.
     if text.ends_with("low_latency") {
         return " (it is a flag: `outcry serve --low-latency`)".to_owned();
     }
-    let near = known.into_iter().map(|name| (typos(name), name));
-    let near =
-        near.filter(|(typos, name)| typos * CHARACTERS_PER_TYPO <= text.len().max(name.len()));
-    match near.min_by_key(|(typos, _)| *typos) {
-        Some((_, name)) => format!(" (did you mean `{name}`?)"),
+    let known = Vec::from_iter(known);
+    let in_section =
+        |name: &&str| name.rsplit('.').next().is_some_and(|last| last.eq_ignore_ascii_case(&text));
+    let without_section = known.iter().copied().find(in_section);
+    match without_section.or_else(|| spelling::nearest(&text, known)) {
+        Some(name) => format!(" (did you mean `{name}`?)"),
         None => String::new(),
     }
 }

@@ -35,9 +35,7 @@ pub(super) fn instrument_options(
             false => definition.flags &= !capability.bit,
         }
     }
-    if let Some(item) = section.take("stock")
-        && item.noted(|item| item.flag())?
-    {
+    if section.optional("stock", |item| item.flag())? == Some(true) {
         definition.flags |= flag::STOCK;
     }
     let names: Vec<(&str, u32)> =

@@ -1,30 +1,32 @@
 //! The venue as the file states it: instruments, accounts, keys, balances, fees, limits.
 
 use super::fee_values::{is_quote_asset, rates};
+use super::generated::Prices;
 pub use super::instrument_table::Instrument;
 use super::key::{
     Material, PUBLIC_KEY_ALLOWED, SECRET_LENGTH_MAX, generated_key, generated_secret, public_key,
 };
 use super::mirror::{self, Mirror};
+pub use super::rate_limits::RateLimit;
 use super::reader::{Item, Names, Result, Section};
+use super::removed::{Removed, VENUE_FEES};
 use super::short_sales::{Margin, read_margin};
 use super::source::{ConfigError, Source, did_you_mean};
-pub use super::venue_limits::Limits;
-use super::{contract_table, fix_senders, instrument_table, rules};
+use super::{
+    contract_table, fix_senders, instrument_table, item, rate_limits, rules, venue_limits,
+};
 use crate::import::import_response;
 use gateway_core::exchange_info::quoted;
-use gateway_core::exchange_info::shape::{Kind, Word};
+use gateway_core::exchange_info::shape::Kind;
 use gateway_core::state::fix_senders::FixSenders;
 use node::seal::{Sealer, Secret};
+use node::venue::Rates;
 use node::venue::VenueState;
-use node::venue::{RateLimitId, Rates};
 use protocol::command::{
-    AccountName, ApiKey, RiskLimits, TransferId, account_permission, key_permission,
+    AccountName, ApiKey, RiskLimits, TransferId, VenueLimits, account_permission, key_permission,
 };
 use protocol::instrument::{AssetName, Symbol};
-use protocol::{
-    Amount, FeeScope, InstrumentDefinition, KeyKind, RateLimitInterval, RateLimitKind, Text,
-};
+use protocol::{Amount, FeeScope, InstrumentDefinition, KeyKind, Text};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
@@ -37,24 +39,16 @@ const OPENING: &str = "open/";
 /// In `balances`, it stands for each base asset that is not named there.
 const OTHER_BASE_ASSETS: &str = "*";
 
-const ACCOUNT_PERMISSIONS: &[(&str, u32)] = &[
+pub(crate) const ACCOUNT_PERMISSIONS: &[(&str, u32)] = &[
     ("TRADE", account_permission::TRADE as u32),
     ("DEPOSIT", account_permission::DEPOSIT as u32),
     ("WITHDRAW", account_permission::WITHDRAW as u32),
 ];
 
-const KEY_PERMISSIONS: &[(&str, u32)] = &[
+pub(crate) const KEY_PERMISSIONS: &[(&str, u32)] = &[
     ("TRADE", key_permission::TRADE as u32),
     ("USER_DATA", key_permission::USER_DATA as u32),
     ("UNLIMITED", key_permission::UNLIMITED as u32),
-];
-
-/// Binance's own limits (rest-api.md, exchangeInfo). A new log gets them unless the file sets others.
-const RATE_LIMITS: &[(RateLimitKind, RateLimitInterval, u32, u32)] = &[
-    (RateLimitKind::RequestWeight, RateLimitInterval::Minute, 1, 6_000),
-    (RateLimitKind::Orders, RateLimitInterval::Second, 10, 100),
-    (RateLimitKind::Orders, RateLimitInterval::Day, 1, 200_000),
-    (RateLimitKind::RawRequests, RateLimitInterval::Minute, 5, 300_000),
 ];
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -143,15 +137,6 @@ pub struct Fees {
     pub source: Source,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct RateLimit {
-    pub id: RateLimitId,
-    /// 0 switches it off.
-    pub limit: u32,
-    /// `Default` is proposed to a new log only.
-    pub source: Source,
-}
-
 /// Risk limits for accounts.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Risk {
@@ -164,7 +149,7 @@ pub struct Risk {
     pub source: Source,
 }
 
-/// The venue as the file describes it. Anything that it does not mention is left alone.
+/// The venue as the file describes it. A plan leaves alone what it does not state; see [`crate::Deletions`].
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Venue {
     pub instruments: Vec<Instrument>,
@@ -176,15 +161,53 @@ pub struct Venue {
     pub fees: Vec<Fees>,
     /// Whether spot commission is charged in the quote asset. `None` keeps the current choice.
     pub charges_in_quote: Option<bool>,
+    /// The file asks for commission in the received asset, so that its stocks pay none in cash either.
+    pub(crate) stocks_pay_in_shares: bool,
     /// `None` keeps the current rates.
     pub margin: Option<Margin>,
     pub rate_limits: Vec<RateLimit>,
     pub risk: Vec<Risk>,
     pub mirrors: Vec<Mirror>,
-    pub limits: Limits,
+    /// The limits on open orders, by their keys in `[venue]`. One that is not given is left alone.
+    pub(crate) limits: BTreeMap<&'static str, u32>,
+    pub(crate) removed: Removed,
 }
 
 impl Venue {
+    /// The items that it states, except statuses, keys and mirrors. The last two are known only at a start.
+    pub(super) fn stated_items(&self) -> Vec<item::Item> {
+        use item::Item;
+        let mut items = Vec::new();
+        for instrument in &self.instruments {
+            let symbol = instrument.definition.symbol;
+            items.push(Item::Instrument(symbol));
+            items.extend(instrument.trading.map(|_| Item::Trading(symbol)));
+            items.extend(instrument.calendar.map(|_| Item::Calendar(symbol)));
+            items.extend(instrument.lending.map(|_| Item::Lending(symbol)));
+            if instrument.prices != Prices::NotGiven {
+                items.push(Item::GeneratedPrices(symbol));
+            }
+            let session = instrument.prices.generated().and_then(|generated| generated.session);
+            items.extend(session.map(|_| Item::Intraday(symbol)));
+        }
+        for account in &self.accounts {
+            items.push(Item::Account(account.name));
+            items.extend(account.bnb_burn.map(|_| Item::BnbBurn(account.name)));
+            items.extend(account.short_sales.map(|_| Item::ShortSales(account.name)));
+        }
+        items.extend(self.fees.iter().map(|fees| Item::Fees(fees.scope, fees.name)));
+        items.extend(self.charges_in_quote.map(|_| Item::CommissionAsset));
+        items.extend(self.margin.as_ref().map(|_| Item::Margin));
+        items.extend(self.risk.iter().map(|risk| Item::Risk(risk.account, risk.symbol)));
+        for limit in &self.rate_limits {
+            if limit.source != Source::Default {
+                items.push(Item::RateLimit(limit.id));
+            }
+        }
+        items.extend(self.limits.keys().copied().map(Item::VenueLimit));
+        items
+    }
+
     pub fn stocks(&self) -> impl Iterator<Item = &Instrument> {
         self.instruments.iter().filter(|listed| listed.is_stock() && listed.contract.is_none())
     }
@@ -212,7 +235,7 @@ impl Venue {
         self.rate_limits.clear();
         let entry = |it: &Risk| (it.account, it.symbol);
         self.risk.retain(|it| !other.risk.iter().any(|o| entry(o) == entry(it)));
-        self.limits.remove_overridden_by(&other.limits);
+        self.limits.retain(|key, _| !other.limits.contains_key(key));
     }
 }
 
@@ -235,16 +258,7 @@ pub(crate) struct VenueReader<'f> {
 
 /// The venue of an empty file.
 pub(crate) fn default_venue() -> Venue {
-    Venue { rate_limits: default_rate_limits(), ..Venue::default() }
-}
-
-fn default_rate_limits() -> Vec<RateLimit> {
-    let limits = RATE_LIMITS.iter().map(|(kind, interval, count, limit)| RateLimit {
-        id: (*kind, *interval, *count),
-        limit: *limit,
-        source: Source::Default,
-    });
-    limits.collect()
+    Venue { rate_limits: rate_limits::defaults(), ..Venue::default() }
 }
 
 pub(crate) fn read(
@@ -266,27 +280,32 @@ pub(crate) fn read(
     };
     reader.venue(top.section("venue")?)?;
     reader.instruments(top)?;
-    for section in top.sections("contract")? {
+    for section in reader.venue.removed.other_tables(top, "contract")? {
         reader.contract(section)?;
     }
-    reader.venue.mirrors = mirror::read(top.sections("mirror")?)?;
+    reader.venue.mirrors = mirror::read(reader.venue.removed.other_tables(top, "mirror")?)?;
     let definitions = reader.venue.instruments.iter().map(|it| &it.definition);
     reader.assets = definitions.flat_map(|it| [it.base, it.quote]).collect();
     reader.assets.extend(&reader.venue.assets);
-    for section in top.sections("account")? {
+    for section in reader.venue.removed.other_tables(top, "account")? {
         reader.account(section)?;
     }
     for section in top.sections("deposit")? {
         reader.deposit(section)?;
     }
     reader.fees(top.section("fees")?)?;
-    reader.venue.margin = read_margin(top.section("margin")?)?;
-    for section in top.sections("rate_limit")? {
-        reader.rate_limit(section)?;
+    let mut margin = top.section("margin")?;
+    if !reader.venue.removed.note(&mut margin, &[item::Item::Margin])? {
+        reader.venue.margin = read_margin(margin)?;
     }
-    for section in top.sections("risk")? {
+    for section in reader.venue.removed.other_tables(top, "rate_limit")? {
+        rate_limits::read(section, &mut reader.venue.rate_limits)?;
+    }
+    for section in reader.venue.removed.other_tables(top, "risk")? {
         reader.risk(section)?;
     }
+    let mirrors = reader.venue.mirrors.iter().map(|mirror| item::Item::Mirror(mirror.symbol));
+    reader.venue.removed.check_against(reader.venue.stated_items().into_iter().chain(mirrors))?;
     Ok(reader.venue)
 }
 
@@ -304,15 +323,9 @@ pub(crate) fn listed(names: impl Iterator<Item = impl ToString>) -> String {
 
 impl VenueReader<'_> {
     fn venue(&mut self, mut section: Section<'_, '_>) -> Result<()> {
-        let limits = &mut self.venue.limits;
-        for (key, limit) in [
-            ("open_orders_max", &mut limits.open_orders_max),
-            ("algo_orders_max", &mut limits.algo_orders_max),
-            ("iceberg_orders_max", &mut limits.iceberg_orders_max),
-            ("order_lists_max", &mut limits.order_lists_max),
-        ] {
+        for (key, _) in venue_limits::fields(VenueLimits::default()) {
             if let Some(item) = section.take(key) {
-                *limit = Some(item.noted(|item| item.integer(0, u32::MAX))?);
+                self.venue.limits.insert(key, item.noted(|item| item.integer(0, u32::MAX))?);
             }
         }
         if let Some(item) = section.take("assets") {
@@ -392,8 +405,8 @@ impl VenueReader<'_> {
 
     fn instruments(&mut self, top: &mut Section<'_, '_>) -> Result<()> {
         let defaults = top.section("instrument_defaults")?;
-        let tables = top.sections("instrument")?;
-        if tables.is_empty() && !defaults.is_absent() {
+        let tables = self.venue.removed.other_tables(top, "instrument")?;
+        if !top.has("instrument") && !defaults.is_absent() {
             let what =
                 "[instrument_defaults] applies only to [[instrument]] tables, and there is none";
             return Err(defaults.error(what, "[[instrument]] with `symbols = [\"ABC\"]`"));
@@ -414,27 +427,16 @@ impl VenueReader<'_> {
     }
 
     fn contract(&mut self, section: Section<'_, '_>) -> Result<()> {
-        let source = section.source();
-        let table = contract_table::read(section)?;
-        let symbol = table.definition.symbol;
+        let contract = contract_table::read(section)?;
+        let symbol = contract.definition.symbol;
         if let Some(first) = self.venue.instruments.iter().find(|it| it.definition.symbol == symbol)
         {
             let kind = if first.contract.is_some() { "contract" } else { "spot symbol" };
             let what = format!("{symbol} is already a {kind}, at {}", first.source.short());
-            return Err(ConfigError::new(
-                source,
-                what,
-                "another symbol, such as one that ends in .P",
-            ));
+            let allowed = "another symbol, such as one that ends in .P";
+            return Err(ConfigError::new(contract.source, what, allowed));
         }
-        let (contract, status_given) = (Some(table.terms), table.status_given);
-        self.put(Instrument {
-            contract,
-            status_given,
-            history_seed: table.history_seed,
-            prices: table.prices,
-            ..Instrument::new(table.definition, source)
-        });
+        self.put(contract);
         Ok(())
     }
 
@@ -456,9 +458,8 @@ impl VenueReader<'_> {
         let permissions =
             section.value("permissions", all, shown, |item| item.bits(ACCOUNT_PERMISSIONS))?;
         let permissions = permissions as u8;
-        let mut flag = |key| section.take(key).map(|item| item.noted(Item::flag)).transpose();
-        let bnb_burn = flag("bnb_burn")?;
-        let short_sales = flag("short_sales")?;
+        let bnb_burn = section.optional("bnb_burn", Item::flag)?;
+        let short_sales = section.optional("short_sales", Item::flag)?;
         let account = Account { name, trade_group, permissions, short_sales, bnb_burn, source };
         self.venue.accounts.push(account);
         self.opening_balances(name, &section.section("balances")?)?;
@@ -578,25 +579,22 @@ impl VenueReader<'_> {
             let what = format!("key {key} appears twice, first at {}", first.short());
             return Err(at.error(what, "each key once"));
         }
-        let remove = section.take("remove");
-        let removed = remove.map_or(Ok(false), |item| item.noted(|item| item.flag()))?;
-        let settings = match removed {
-            true => None,
-            false => Some(self.key_settings(&mut section)?),
-        };
+        if section.optional("remove", Item::flag)? == Some(true) {
+            let is_generated =
+                section.take("generate_key").is_some_and(|item| item.flag() == Ok(true));
+            self.venue.keys.push(Key { key, account, settings: None, is_generated, source });
+            return Ok(());
+        }
+        let settings = self.key_settings(&mut section)?;
         let mut is_generated = false;
         if let Some(item) = section.take("generate_key") {
             is_generated = item.noted(Item::flag)?;
-            if is_generated
-                && settings
-                    .as_ref()
-                    .is_some_and(|given| given.material != Material::GeneratedSecret)
-            {
+            if is_generated && settings.material != Material::GeneratedSecret {
                 return Err(item.error("`generate_key` without `generate_secret`", "both"));
             }
         }
         section.finish()?;
-        self.venue.keys.push(Key { key, account, settings, is_generated, source });
+        self.venue.keys.push(Key { key, account, settings: Some(settings), is_generated, source });
         Ok(())
     }
 
@@ -622,8 +620,7 @@ impl VenueReader<'_> {
     }
 
     fn hmac_material(&self, section: &mut Section<'_, '_>) -> Result<Material> {
-        let flag = section.take("generate_secret");
-        if flag.map(|item| item.noted(|item| item.flag())).transpose()? != Some(true) {
+        if section.optional("generate_secret", Item::flag)? != Some(true) {
             return self.secret(section).map(Material::Secret);
         }
         match section.take("secret").or(section.take("secret_file")) {
@@ -665,27 +662,26 @@ impl VenueReader<'_> {
         if section.is_absent() {
             return Ok(());
         }
+        let is_removed = self.venue.removed.note(&mut section, &VENUE_FEES)?;
         let (maker, taker) = (section.take("maker"), section.take("taker"));
-        if maker.is_some() || taker.is_some() {
+        if !is_removed && (maker.is_some() || taker.is_some()) {
             let source = section.source();
             let rates = rates(&section, maker, taker)?;
             self.venue.fees.push(Fees { scope: FeeScope::Venue, name: Text::EMPTY, rates, source });
         }
-        if let Some(item) = section.take("asset") {
-            self.venue.charges_in_quote = Some(item.noted(is_quote_asset)?);
+        if let Some(item) = section.take("asset").filter(|_| !is_removed) {
+            let is_quote = item.noted(is_quote_asset)?;
+            self.venue.charges_in_quote = Some(is_quote);
+            self.venue.stocks_pay_in_shares = !is_quote;
         }
         for (symbol, item) in section.section("instrument")?.entries() {
-            let name = Symbol::new(symbol).ok().filter(|name| self.may_name_symbol(name));
-            let Some(name) = name else {
-                return Err(self.no_instrument(symbol, &item));
-            };
-            self.fee_table(FeeScope::Instrument, name, item.section()?)?;
+            let name = Symbol::new(symbol).map_err(|_| self.no_instrument(symbol, &item))?;
+            self.fee_table(FeeScope::Instrument, name, &item)?;
         }
         for (account, item) in section.section("account")?.entries() {
             let name = AccountName::new(account);
             let name = name.map_err(|error| item.error(error.to_string(), "1 to 32 bytes"))?;
-            self.may_name_account(name, &item)?;
-            self.fee_table(FeeScope::Account, name, item.section()?)?;
+            self.fee_table(FeeScope::Account, name, &item)?;
         }
         section.finish()
     }
@@ -726,55 +722,22 @@ impl VenueReader<'_> {
         Ok(())
     }
 
-    fn fee_table(
-        &mut self,
-        scope: FeeScope,
-        name: Text<32>,
-        mut section: Section<'_, '_>,
-    ) -> Result<()> {
+    fn fee_table(&mut self, scope: FeeScope, name: Text<32>, table: &Item<'_, '_>) -> Result<()> {
+        if let Ok(mut section) = table.section()
+            && self.venue.removed.note(&mut section, &[item::Item::Fees(scope, name)])?
+        {
+            return Ok(());
+        }
+        if scope == FeeScope::Account {
+            self.may_name_account(name, table)?;
+        } else if !self.may_name_symbol(&name) {
+            return Err(self.no_instrument(name.as_str(), table));
+        }
+        let mut section = table.section()?;
         let (maker, taker) = (section.take("maker"), section.take("taker"));
         let source = section.source();
         let rates = rates(&section, maker, taker)?;
         self.venue.fees.push(Fees { scope, name, rates, source });
-        section.finish()
-    }
-
-    fn rate_limit(&mut self, mut section: Section<'_, '_>) -> Result<()> {
-        let kind: RateLimitKind =
-            section.need("kind", &RateLimitKind::listed())?.word::<RateLimitKind>()?;
-        let interval: RateLimitInterval =
-            section.need("interval", &RateLimitInterval::listed())?.word::<RateLimitInterval>()?;
-        let count = match section.take("count") {
-            Some(item) => item.integer(1, u32::MAX)?,
-            None => 1,
-        };
-        section.path = format!("rate_limit.{kind}.{count}_{interval}");
-        let source = section.source();
-        let enabled = match section.take("enabled") {
-            Some(item) => item.noted(|item| item.flag())?,
-            None => true,
-        };
-        let limit = match (section.take("limit"), enabled) {
-            (Some(item), enabled) => {
-                let limit = item.noted(|item| item.integer(0, u32::MAX))?;
-                if enabled { limit } else { 0 }
-            }
-            (None, false) => 0,
-            (None, true) => {
-                let what = format!("`limit` is missing in [{}]", section.path);
-                return Err(section.error(what, "limit = 100, or enabled = false"));
-            }
-        };
-        let id = (kind, interval, count);
-        match self.venue.rate_limits.iter_mut().find(|it| it.id == id) {
-            Some(first) if first.source != Source::Default => {
-                let what = format!("{kind} per {count} {interval} appears twice");
-                let what = format!("{what}, first at {}", first.source.short());
-                return Err(section.error(what, "each once"));
-            }
-            Some(default) => *default = RateLimit { id, limit, source },
-            None => self.venue.rate_limits.push(RateLimit { id, limit, source }),
-        }
         section.finish()
     }
 }

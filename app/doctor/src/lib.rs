@@ -104,7 +104,7 @@ fn table(findings: &[Finding], out: &mut dyn Write) -> Result<()> {
                 Fix::Command(command) => Some(("as root", command)),
                 Fix::Manual(advice) => Some(("to fix", advice)),
             };
-            let lines = [Some(("effect", &it.cost)).filter(|_| !it.cost.is_empty()), fix];
+            let lines = [(!it.cost.is_empty()).then_some(("effect", &it.cost)), fix];
             for (what, text) in lines.into_iter().flatten() {
                 writeln!(out, "{:28} {what}: {text}", "")?;
             }

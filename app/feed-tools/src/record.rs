@@ -37,10 +37,10 @@ pub fn record(
         feed.markets.iter().all(|market| generated::api_of(market.venue.name()).is_some());
     if let Some(seconds) = seconds.filter(|_| is_generated) {
         let mut recorder = Recorder::create(path, options).with_context(cannot_write)?;
-        let path = recorder.path().to_owned();
         let written = generated::record(&feed, seconds, &mut recorder, signals);
-        recorder.finish().with_context(cannot_write)?;
-        writeln!(out, "{} generated messages of {seconds} s are in {}", written?, path.display())?;
+        let saved = recorder.finish().with_context(cannot_write)?;
+        written?;
+        writeln!(out, "{seconds} s are generated: {saved}")?;
         return Ok(true);
     }
     let tape = BackgroundRecorder::create(path, options).with_context(cannot_write)?;
@@ -53,12 +53,13 @@ pub fn record(
     };
     let RecordingListener { tape, counts, .. } = run(feed, seconds, listener, signals)?;
     let lost = tape.lost_count();
-    tape.finish().with_context(cannot_write)?;
+    let saved = tape.finish().with_context(cannot_write)?;
     let Counts { messages, bytes, responses, opened } = counts;
     writeln!(
         out,
-        "{messages} messages ({bytes} bytes) on {opened} connections, {responses} responses, {lost} not written"
+        "received {messages} messages ({bytes} bytes) on {opened} connections, {responses} responses, {lost} not written"
     )?;
+    writeln!(out, "{saved}")?;
     Ok(lost == 0)
 }
 

@@ -5,7 +5,8 @@ use std::fmt::Write;
 
 use binance_streams::venues::write_channels;
 use cli_support::escaped::Escaped;
-use feed::decimal::write_count;
+use feed::decimal::Decimal;
+use gateway_core::calendar::time_text;
 use gateway_core::json::{Json, TimeUnit};
 use marketdata::{FeedBook, FeedSource, Feeds, LevelBook, OBI_LEVELS, ObiDepth};
 use protocol::feed::{FeedChannel, FeedStatusChanged};
@@ -180,11 +181,8 @@ fn name(source: &FeedSource) -> String {
     format!("{venue} {market} {}", Escaped(source.symbol()))
 }
 
-fn text(count: u128, places: u8) -> String {
-    let mut text = String::new();
-    // Writing into a string does not fail.
-    let _ = write_count(&mut text, count, places);
-    text
+fn text(digits: u128, places: u8) -> String {
+    Decimal { digits, places }.to_string()
 }
 
 /// Decimal places that a count needs.
@@ -223,9 +221,7 @@ fn rate(source: &FeedSource) -> String {
 
 /// Hours, minutes, seconds of the day.
 fn clock(now_ns: u64) -> String {
-    let seconds = now_ns / SECOND_NS % 86_400;
-    let (hours, minutes) = (seconds / 3_600, seconds / 60 % 60);
-    format!("{hours:02}:{minutes:02}:{:02}", seconds % 60)
+    time_text((now_ns / SECOND_NS % 86_400) as u32)
 }
 
 #[cfg(test)]

@@ -1,5 +1,6 @@
 //! The two generated venues as sources of a feed: their server in this process, and recordings of them.
 
+use std::collections::BTreeSet;
 use std::sync::OnceLock;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -7,11 +8,13 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use cli_support::Signals;
 use cli_support::escaped::Escaped;
+use config::local::FeedSettings;
 use feed::adapter::{GENERATED_A, GENERATED_B};
 use feed::shell::FeedOptions;
 use feed::shell::record::{Recorder, RecordingLine};
 use feed::shell::venues::VenueSettings;
 use marketdata::names::{Pair, VENUE_NAMES};
+use marketdata::steering::Steering;
 use mock_venue::{
     Api, FollowedPrices, Market, MockVenue, ORIGIN, Recorded, STEP_NS, ServerOptions,
 };
@@ -24,6 +27,29 @@ const PROGRESS_STEPS: u64 = 3_600 * SECOND_NS / STEP_NS;
 
 /// The prices that the demo has given to the server of this process.
 pub(crate) static FOLLOWED_PRICES: FollowedPrices = FollowedPrices::new();
+
+static STEERING: Steering = Steering::new();
+
+/// Returns the steering of this process's server, if the feed reads a book from there. Call it before the feed starts.
+pub fn steering(settings: &FeedSettings) -> Option<&'static Steering> {
+    let is_elsewhere =
+        |venue| settings.ws_urls.iter().any(|url| url.starts_with(&format!("{venue}=")));
+    let books = settings.sources.iter().filter_map(|source| {
+        let (venue, symbol) = source.split_once(':')?;
+        let api = api_of(venue).filter(|api| !is_elsewhere(api.venue()))?;
+        let market = Market::new(api, &symbol.to_uppercase())?;
+        Some((api.venue(), market.definition.symbol.to_string()))
+    });
+    let books = BTreeSet::from_iter(books);
+    if books.is_empty() {
+        return None;
+    }
+    STEERING.change(|state, _| {
+        state.motion = settings.motion;
+        state.books = books;
+    });
+    Some(&STEERING)
+}
 
 /// Returns `None` for a real venue.
 pub fn api_of(venue: &str) -> Option<Api> {
@@ -73,6 +99,7 @@ pub(crate) fn add_addresses(api: Api, settings: &mut VenueSettings) -> Result<()
                 delay: Duration::ZERO,
                 has_candles: true,
                 followed: Some(&FOLLOWED_PRICES),
+                steering: Some(&STEERING),
             };
             let started = MockVenue::start(options).context("cannot serve the generated venues")?;
             SERVER.get_or_init(|| started)
@@ -83,13 +110,13 @@ pub(crate) fn add_addresses(api: Api, settings: &mut VenueSettings) -> Result<()
     Ok(())
 }
 
-/// Writes the first seconds of generated venues without waiting for them. Returns the number of lines.
+/// Writes the first seconds of generated venues without waiting for them.
 pub fn record(
     options: &FeedOptions,
     seconds: u64,
     recorder: &mut Recorder,
     signals: &Signals,
-) -> Result<u64> {
+) -> Result<()> {
     let first_step = ORIGIN.0 / STEP_NS;
     let mut sources = Vec::new();
     for (connection, market) in (0..).zip(&options.markets) {
@@ -111,7 +138,6 @@ pub fn record(
             sources.push((connection, mock_venue::recorded(market, first_step)));
         }
     }
-    let mut lines = 0;
     for step in 0..=seconds.saturating_mul(SECOND_NS / STEP_NS) {
         ensure!(!signals.stop.load(Ordering::Acquire), "stopped, so the recording is shorter");
         if step > PROGRESS_STEPS && step % PROGRESS_STEPS == 1 {
@@ -121,11 +147,10 @@ pub fn record(
         for (connection, source) in &mut sources {
             for received in source.next().into_iter().flatten() {
                 write(recorder, time, *connection, &received)?;
-                lines += 1;
             }
         }
     }
-    Ok(lines)
+    Ok(())
 }
 
 fn write(

@@ -1,6 +1,7 @@
-//! `DIR/mirrors.json`: what the venues said about the mirrored symbols at the last start. With it a node starts while a
-//! venue is unreachable, and notices that a symbol follows another venue than before.
+//! `DIR/mirrors.json`: the mirrors of the last start, and what their venues said about them. With it a node starts
+//! without `--mirror` or while a venue is unreachable, and notices that a symbol follows another venue than before.
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 
@@ -10,7 +11,7 @@ use feed::shell::FeedOptions;
 use feed::update::Listing;
 use protocol::{InstrumentDefinition, Price};
 use serde::{Deserialize, Serialize};
-use store::{Replacement, Storage};
+use store::{Disk, Replacement, Storage};
 
 const FILE: &str = "mirrors.json";
 const VERSION: u32 = 1;
@@ -19,6 +20,16 @@ const VERSION: u32 = 1;
 pub struct KnownSources {
     version: u32,
     sources: Vec<KnownSource>,
+    /// Empty in the files of 0.11 and earlier.
+    #[serde(default)]
+    pub flags: MirrorFlags,
+}
+
+/// The values of `--mirror` and `--futures`.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub struct MirrorFlags {
+    pub mirror: Vec<String>,
+    pub futures: bool,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -33,6 +44,7 @@ impl KnownSources {
     pub fn of(
         described: &[(Listing, Description)],
         instruments: &[InstrumentDefinition],
+        flags: MirrorFlags,
     ) -> KnownSources {
         let sources =
             described.iter().zip(instruments).map(|((listing, description), instrument)| {
@@ -43,7 +55,7 @@ impl KnownSources {
                     description: description.clone(),
                 }
             });
-        KnownSources { version: VERSION, sources: sources.collect() }
+        KnownSources { version: VERSION, sources: sources.collect(), flags }
     }
 
     /// The venues can give all of it again, so a file that is missing, damaged or newer counts as empty.
@@ -58,6 +70,14 @@ impl KnownSources {
         let json = serde_json::to_vec(self)?;
         let written = Replacement::of(&path).public().write(storage, json);
         written.with_context(|| format!("cannot write {}", path.display()))
+    }
+
+    /// Copies the file of one data folder into another, if there is one.
+    pub fn copy(data: &Path, into: &Path) -> Result<()> {
+        if !data.join(FILE).exists() {
+            return Ok(());
+        }
+        KnownSources::read(data).write(&Disk, into)
     }
 
     /// Returns the sources in the order of the options, if all of them are known.
@@ -77,16 +97,14 @@ impl KnownSources {
         Some(listings)
     }
 
-    /// Whether this local symbol had another source `before`.
-    pub fn has_replaced(&self, before: &KnownSources, local_symbol: &str) -> bool {
-        let [now, earlier] = [self, before].map(|known| {
-            known
-                .sources
-                .iter()
-                .find(|source| source.local_symbol == local_symbol)
-                .map(KnownSource::name)
+    /// The source of each local symbol, as `VENUE:SYMBOL`.
+    pub fn by_symbol(&self) -> BTreeMap<&str, String> {
+        let sources = self.sources.iter().map(|source| {
+            let [venue, market, symbol] = source.name();
+            let venue = marketdata::venue_name(venue, market, symbol);
+            (source.local_symbol.as_str(), format!("{venue}:{symbol}"))
         });
-        earlier.is_some() && now != earlier
+        sources.collect()
     }
 }
 
@@ -104,7 +122,7 @@ mod tests {
     #[test]
     fn a_power_cut_leaves_the_old_or_the_new_sources() {
         let data = Path::new("/data");
-        let sources = KnownSources::of(&[], &[]);
+        let sources = KnownSources::of(&[], &[], MirrorFlags::default());
         store::sim::check_replacement(&data.join(FILE), |disk| sources.write(disk, data));
     }
 }

@@ -16,7 +16,7 @@ use protocol::mirror::SourceMessage;
 use protocol::{FeedEvent, Stamp};
 use tracing::info;
 
-use crate::venues::{Venues, is_symbol, symbols_of};
+use crate::venues::{Venues, is_symbol, symbols_of, venues_in};
 
 /// The `VENUE:SYMBOL` of a `--mirror`, without its local name.
 pub(crate) fn source_of(flag: &str) -> &str {
@@ -35,10 +35,9 @@ pub fn add_sources(flags: &[String], settings: &mut FeedSettings) -> Result<Feed
         );
     }
     settings.sources.extend_from_slice(&sources);
-    let all = Venues::configured(settings);
-    let mut options = all.options().context("[feed]")?;
-    for (market, venue) in options.markets.iter_mut().zip(&all.names) {
-        market.symbols = symbols_of(venue, &sources);
+    let mut options = Venues::configured(settings).options().context("[feed]")?;
+    for (market, venue) in options.markets.iter_mut().zip(venues_in(&settings.sources)) {
+        market.symbols = symbols_of(&venue, &sources);
     }
     Ok(options)
 }

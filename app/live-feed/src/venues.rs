@@ -12,23 +12,25 @@ use cli_support::escaped::Escaped;
 use config::local::FeedSettings;
 use feed::adapter::{GENERATED_A, GENERATED_B, Symbol, Venue};
 use feed::session::SessionOptions;
+use feed::shell::backoff::BackoffOptions;
 use feed::shell::clock::now_ns;
 use feed::shell::http::HttpOptions;
 use feed::shell::net::NetOptions;
 use feed::shell::venues::{VENUE_NAMES, VenueSettings, venue};
 use feed::shell::{FeedOptions, Listener, Market};
 use marketdata::FEED_SOURCES_MAX;
+use marketdata::steering::Motion;
 
 use crate::generated;
 
 /// How often the loop checks whether it has to stop.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
+const STEERED_BACKOFF: BackoffOptions =
+    BackoffOptions { first_ms: 100, wait_max_ms: 100, steady_ms: 1_000 };
 
 /// Which venues, and how they are reached.
 #[derive(Debug, Clone, Default)]
 pub struct Venues {
-    /// The venues of the sources that name none. If it is empty, each source must name its own.
-    pub names: Vec<String>,
     pub settings: FeedSettings,
     pub snapshot_levels: Option<u32>,
     /// The interval of whole snapshots. With 0 they are requested only when needed.
@@ -44,32 +46,25 @@ impl Venues {
         let mut settings = settings.clone();
         settings.ws_urls.retain(is_used);
         settings.rest_urls.retain(is_used);
-        Venues { names, settings, ..Venues::default() }
+        Venues { settings, ..Venues::default() }
     }
 
     pub fn options(&self) -> Result<FeedOptions> {
-        if self.names.is_empty() && !self.settings.sources.is_empty() {
-            if let Some(symbol) = self.settings.sources.iter().find(|symbol| !symbol.contains(':'))
-            {
-                bail!("--symbol {}: {}", Escaped(symbol), advice_without_venue(symbol));
-            }
-            return Venues { names: venues_in(&self.settings.sources), ..self.clone() }.options();
-        }
-        for name in &self.names {
+        self.check_symbols()?;
+        let names = venues_in(&self.settings.sources);
+        for name in &names {
             let known = VENUE_NAMES.contains(&name.as_str());
             ensure!(known, "the venue {name} is none of {}", VENUE_NAMES.join(", "));
         }
-        let ws_urls = self.of_venues("ws-url", &self.settings.ws_urls)?;
-        let rest_urls = self.of_venues("rest-url", &self.settings.rest_urls)?;
-        self.check_symbols()?;
-        let generated = self.names.iter().filter(|name| generated::api_of(name).is_some()).count();
+        let ws_urls = urls_by_venue(&names, "ws-url", &self.settings.ws_urls)?;
+        let rest_urls = urls_by_venue(&names, "rest-url", &self.settings.rest_urls)?;
+        let generated = names.iter().filter(|name| generated::api_of(name).is_some()).count();
         ensure!(
-            generated == 0 || generated == self.names.len(),
+            generated == 0 || generated == names.len(),
             "generated prices would enter the consolidated book of real venues: follow only one of the two kinds"
         );
         let mut markets = Vec::new();
-        for (at, name) in self.names.iter().enumerate() {
-            ensure!(!self.names[..at].contains(name), "--venue {name} is given twice");
+        for name in &names {
             let symbols = symbols_of(name, &self.settings.sources);
             let mut settings = VenueSettings {
                 // A recording keeps all levels of its snapshots.
@@ -85,7 +80,6 @@ impl Venues {
             if let Some(api) = generated::api_of(name) {
                 generated::add_addresses(api, &mut settings)?;
             }
-            ensure!(!symbols.is_empty(), "--venue {name} has no --symbol");
             markets.push(Market { venue: venue(name, &settings)?, symbols });
         }
         let count: usize = markets.iter().map(|it| it.symbols.len()).sum();
@@ -93,29 +87,33 @@ impl Venues {
             count <= FEED_SOURCES_MAX as usize,
             "at most {FEED_SOURCES_MAX} books, not {count}"
         );
+        // A test that causes many outages must not wait longer after each.
+        let is_steered = generated > 0 && self.settings.motion == Motion::Still;
+        let live = SessionOptions::live(self.settings.delay_max_ms * protocol::MILLISECOND_NS);
         Ok(FeedOptions {
             markets,
             session: SessionOptions {
                 depth_max: self.settings.levels_max,
                 refresh_ns: self.refresh_ns,
-                ..SessionOptions::live(self.settings.delay_max_ms * protocol::MILLISECOND_NS)
+                retry_max_ns: if is_steered { live.retry_first_ns } else { live.retry_max_ns },
+                ..live
             },
             net: NetOptions {
                 proxy: self.settings.proxy.clone().filter(|_| generated == 0),
                 certificates: self.settings.certificates.clone(),
             },
             http: HttpOptions::default(),
-            backoff: feed::shell::backoff::BackoffOptions::default(),
+            backoff: if is_steered { STEERED_BACKOFF } else { BackoffOptions::default() },
             seed: now_ns() ^ u64::from(std::process::id()),
         })
     }
 
     fn check_symbols(&self) -> Result<()> {
         for text in &self.settings.sources {
-            let (of, symbol) = text.split_once(':').unwrap_or(("", text));
-            let known = of.is_empty() || self.names.iter().any(|it| it == of);
             let shown = Escaped(text);
-            ensure!(known, "--symbol {shown}: there is no --venue {of}");
+            let Some((_, symbol)) = text.split_once(':') else {
+                bail!("--symbol {shown}: {}", advice_without_venue(text));
+            };
             ensure!(
                 is_symbol(symbol),
                 "{shown} is no symbol: write it as the venue does, as in BTCUSDT"
@@ -128,26 +126,29 @@ impl Venues {
         }
         Ok(())
     }
+}
 
-    /// `URL` of the only venue, or `VENUE=URL`.
-    fn of_venues(&self, option: &str, given: &[String]) -> Result<BTreeMap<&str, String>> {
-        let mut urls = BTreeMap::new();
-        for text in given {
-            let (name, url) = match (text.split_once('='), self.names.as_slice()) {
-                (Some((name, url)), _) if VENUE_NAMES.contains(&name) => (name, url),
-                (_, [only]) => (only.as_str(), text.as_str()),
-                _ => bail!("--{option} {text}: say of which venue, as VENUE=URL"),
-            };
-            let known = self.names.iter().find(|it| *it == name);
-            let known = known
-                .with_context(|| format!("--{option} {text}: no symbol is of the venue {name}"))?;
-            ensure!(url.contains("://"), "--{option} {text} is no URL");
-            if urls.insert(known.as_str(), url.to_owned()).is_some() {
-                bail!("{name} has two addresses of one kind: leave {text} out");
-            }
+/// Reads `URL` of the only venue, or `VENUE=URL`.
+fn urls_by_venue(
+    names: &[String],
+    option: &str,
+    given: &[String],
+) -> Result<BTreeMap<String, String>> {
+    let mut urls = BTreeMap::new();
+    for text in given {
+        let (name, url) = match (text.split_once('='), names) {
+            (Some((name, url)), _) if VENUE_NAMES.contains(&name) => (name, url),
+            (_, [only]) => (only.as_str(), text.as_str()),
+            _ => bail!("--{option} {text}: say of which venue, as VENUE=URL"),
+        };
+        let is_followed = names.iter().any(|followed| followed == name);
+        ensure!(is_followed, "--{option} {text}: no symbol is of the venue {name}");
+        ensure!(url.contains("://"), "--{option} {text} is no URL");
+        if urls.insert(name.to_owned(), url.to_owned()).is_some() {
+            bail!("{name} has two addresses of one kind: leave {text} out");
         }
-        Ok(urls)
     }
+    Ok(urls)
 }
 
 fn advice_without_venue(symbol: &str) -> String {
@@ -161,11 +162,11 @@ fn advice_without_venue(symbol: &str) -> String {
     }
 }
 
-/// Returns each symbol of this venue once. A source without a venue is of all.
+/// Returns each symbol of this venue once.
 pub(crate) fn symbols_of(venue: &str, sources: &[String]) -> Vec<String> {
     let mut symbols = Vec::new();
     for source in sources {
-        let (of, symbol) = source.split_once(':').unwrap_or((venue, source));
+        let Some((of, symbol)) = source.split_once(':') else { continue };
         let symbol = symbol.to_ascii_uppercase();
         if of == venue && !symbols.contains(&symbol) {
             symbols.push(symbol);
@@ -175,7 +176,7 @@ pub(crate) fn symbols_of(venue: &str, sources: &[String]) -> Vec<String> {
 }
 
 /// Returns each venue of these `VENUE:SYMBOL` once, in their order.
-fn venues_in(sources: &[String]) -> Vec<String> {
+pub(crate) fn venues_in(sources: &[String]) -> Vec<String> {
     let mut venues: Vec<String> = Vec::new();
     for (venue, _) in sources.iter().filter_map(|source| source.split_once(':')) {
         if !venues.iter().any(|known| known == venue) {
@@ -189,19 +190,21 @@ fn venues_in(sources: &[String]) -> Vec<String> {
 pub(crate) fn is_symbol(text: &str) -> bool {
     let is_good = |it: char| match it.is_ascii() {
         true => it.is_ascii_alphanumeric() || "-_.".contains(it),
-        false => !it.is_whitespace() && Escaped(it.encode_utf8(&mut [0; 4])).is_plain(),
+        false => !it.is_whitespace() && !protocol::text::is_hidden(it),
     };
     !text.is_empty() && Symbol::new(text).is_ok() && text.chars().all(is_good)
 }
 
-/// Asks the venue for the time of a symbol's newest trade.
-pub fn last_trade_ns(
+/// Like [`feed::shell::ask`], for a thread without a runtime.
+pub fn ask<T>(
     options: &FeedOptions,
     venue: &dyn Venue,
-    symbol: &str,
-) -> Result<Option<u64>> {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    runtime.block_on(feed::shell::last_trade_ns(options, venue, symbol)).map_err(anyhow::Error::msg)
+    request: Option<(String, u32)>,
+    parse: fn(&[u8]) -> Result<T, String>,
+) -> Result<T, String> {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+    let runtime = runtime.map_err(|error| error.to_string())?;
+    runtime.block_on(feed::shell::ask(options, venue, request, parse))
 }
 
 /// Runs the feed into the listener until a stop signal or the time limit. Returns the listener.

@@ -9,7 +9,8 @@ pub struct Docs {
     /// The page to print, such as `faults`, `reference/faults` or `docs/reference/faults.md`; default: list
     /// all pages
     pub page: Option<String>,
-    /// Instead, print the lines of all pages that contain this text, in upper or lower case
+    /// Instead, print the lines of all pages that contain this text, in upper or lower case; whole words
+    /// come first
     #[arg(long, value_name = "TEXT", conflicts_with = "page", allow_hyphen_values = true)]
     pub search: Option<String>,
 }
@@ -67,14 +68,12 @@ fn find(given: &str) -> Result<&'static Page> {
     let path = given.split('#').next().unwrap_or_default();
     let name =
         path.trim_start_matches(['.', '/']).trim_start_matches("docs/").trim_end_matches(".md");
-    // Earlier releases had this page.
-    if ["network", "operate/network"].contains(&name) {
-        return find("operate/tuning");
-    }
     let in_any_section = format!("/{name}");
     let found: Vec<&Page> = PAGES
         .iter()
-        .filter(|page| page.name() == name || page.name().ends_with(&in_any_section))
+        .filter(|page| {
+            page.name().eq_ignore_ascii_case(name) || page.name().ends_with(&in_any_section)
+        })
         .collect();
     match found[..] {
         [page] => Ok(page),
@@ -96,15 +95,30 @@ fn find(given: &str) -> Result<&'static Page> {
 
 fn search(text: &str, out: &mut dyn Write) -> Result<()> {
     let wanted = text.to_lowercase();
-    let mut is_found = false;
+    let mut found = Vec::new();
     for page in PAGES {
+        let is_topic = has_word(page.title(), &wanted);
         for line in page.text.lines().filter(|line| line.to_lowercase().contains(&wanted)) {
-            writeln!(out, "{}: {}", page.name(), line.trim())?;
-            is_found = true;
+            // "RPO" is also in "purpose". Whole words come first, and among them the page about that word.
+            let rank = (!has_word(line, &wanted), !is_topic);
+            found.push((rank, format!("{}: {}", page.name(), line.trim())));
         }
     }
-    ensure!(is_found, "no line of the manual contains `{text}`: try a single word");
+    ensure!(!found.is_empty(), "no line of the manual contains `{text}`: try a single word");
+    found.sort_by_key(|(rank, _)| *rank);
+    for (_, line) in found {
+        writeln!(out, "{line}")?;
+    }
     Ok(())
+}
+
+/// `word` is in lower case.
+fn has_word(line: &str, word: &str) -> bool {
+    let line = line.to_lowercase();
+    line.match_indices(word).any(|(start, _)| {
+        !line[..start].ends_with(char::is_alphanumeric)
+            && !line[start + word.len()..].starts_with(char::is_alphanumeric)
+    })
 }
 
 #[cfg(test)]
@@ -135,6 +149,11 @@ mod tests {
     }
 
     #[test]
+    fn the_upgrade_steps_can_be_printed() {
+        assert!(run(Some("changelog"), None).unwrap().contains("\n### Upgrade\n"));
+    }
+
+    #[test]
     fn each_listed_name_leads_to_its_page() {
         let list = run(None, None).unwrap();
         assert!(PAGES.len() > 50);
@@ -158,6 +177,13 @@ mod tests {
         let found = run(None, Some("ROLLING RESTART")).unwrap();
         assert!(found.lines().any(|line| line == "operate/cluster: ## Rolling restart"), "{found}");
         assert!(run(None, Some("no such words")).is_err());
+    }
+
+    #[test]
+    fn a_search_begins_with_the_page_about_the_word_and_ends_with_parts_of_words() {
+        let found = run(None, Some("RPO")).unwrap();
+        assert!(found.starts_with("operate/rto-rpo: # "), "{found}");
+        assert!(!has_word(found.lines().last().unwrap(), "rpo"), "{found}");
     }
 
     #[test]

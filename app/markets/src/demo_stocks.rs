@@ -12,9 +12,9 @@ use toml::{Table, Value, toml};
 pub const CONFIGURATION: &str = include_str!("../../../docs/reference/stocks.toml");
 /// The price of a stock that only `--symbols` names.
 const OTHER_PRICE: &str = "100";
-const SYMBOL_LENGTH_MAX: usize = 14;
+pub const SYMBOL_LENGTH_MAX: usize = 14;
 /// Shorter than at a real exchange, so that nobody has to wait for it.
-const VOLATILITY_AUCTION_S: i64 = 30;
+pub const VOLATILITY_AUCTION_S: i64 = 30;
 const CASH: &str = "100000000";
 const SHARES: &str = "100000";
 /// The two words of the made-up names. The lengths have no common divisor, so no name occurs twice.

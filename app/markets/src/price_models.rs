@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use cli_support::text::decimal;
 use config::generated::{Generated, Prices};
 use config::plan::Step;
-use config::{Instrument, Source, Venue, history};
+use config::{Deletions, Instrument, Source, Venue, history};
 use generator::{PricePath, is_dollar};
 use node::venue::VenueState;
 use protocol::hash::hash_bytes;
@@ -28,13 +28,12 @@ pub struct GeneratedBooks {
 pub struct Planner<'a> {
     pub state: &'a VenueState,
     pub configured: &'a Venue,
+    pub deletions: &'a Deletions,
     pub demo: Option<(&'a Venue, &'a DemoMarket)>,
     /// The instruments that follow a live or a recorded market.
     pub mirrored: &'a [InstrumentDefinition],
     /// On recorded time nobody plays generated books.
     pub is_recorded: bool,
-    /// An older node of the cluster would compute other prices from a model with a series.
-    pub has_older_nodes: bool,
     pub is_single_node: bool,
     pub now: Stamp,
 }
@@ -60,14 +59,19 @@ pub fn set_model(symbol: Symbol, model: PriceModel) -> Command {
 }
 
 /// The changes of `generated` that a start without the demo would make, for `config plan`.
-pub fn steps(configured: &Venue, state: &VenueState, now: Stamp) -> Vec<Step> {
+pub fn steps(
+    configured: &Venue,
+    deletions: &Deletions,
+    state: &VenueState,
+    now: Stamp,
+) -> Vec<Step> {
     let planner = Planner {
         state,
         configured,
+        deletions,
         demo: None,
         mirrored: &[],
         is_recorded: false,
-        has_older_nodes: false,
         // A single node also sets unchanged models again, which is no edit.
         is_single_node: false,
         now,
@@ -178,7 +182,7 @@ impl Planner<'_> {
                     if generated.is_stock || symbol.as_str() == definition.base.as_str() {
                         model.price = self.state.last_price(&symbol).unwrap_or(model.price);
                     }
-                    self.with_series(model)
+                    in_current_series(model)
                 }
                 Prices::Generated(generated) => self.continued(current, definition, generated),
             };
@@ -200,7 +204,7 @@ impl Planner<'_> {
     }
 
     /// All instruments that may have a model, each with what this start wants for it.
-    fn instruments(&self) -> Vec<(&InstrumentDefinition, Prices)> {
+    fn instruments<'s>(&'s self) -> Vec<(&'s InstrumentDefinition, Prices)> {
         let mut all = BTreeMap::new();
         let moving = self.demo.map(|(_, market)| market).filter(|market| market.moves);
         // The symbols of earlier starts follow the flags too, so that cross rates stay consistent.
@@ -230,7 +234,10 @@ impl Planner<'_> {
         for definition in self.mirrored {
             all.insert(&definition.symbol, (definition, Prices::Still));
         }
-        all.into_values().collect()
+        let without_deleted = |(definition, given): (&'s InstrumentDefinition, Prices)| {
+            (definition, self.deletions.prices(definition.symbol, given))
+        };
+        all.into_values().map(without_deleted).collect()
     }
 
     /// Whether the demo gives a market to an instrument of the configuration. One with a history, a calendar or
@@ -248,10 +255,6 @@ impl Planner<'_> {
             && (is_plain || named.contains(definition.symbol.as_str()))
     }
 
-    fn with_series(&self, model: PriceModel) -> PriceModel {
-        if self.has_older_nodes { model } else { in_current_series(model) }
-    }
-
     /// Other settings apply from now on, at the current price.
     fn continued(
         &self,
@@ -263,7 +266,7 @@ impl Planner<'_> {
         let session = generated.session.or(Some(current.seed & PriceModel::SESSION));
         let seed = Generated { session, ..generated }.model_seed();
         let with_settings =
-            |model| self.with_series(PriceModel { seed, volatility, trend, has_book, ..model });
+            |model| in_current_series(PriceModel { seed, volatility, trend, has_book, ..model });
         // The price has moved during the stop. A model with a new time lets the engine treat that as a jump, which
         // matters for the price band of a book of orders, and for liquidations.
         let has_jumped = self.is_single_node

@@ -1,25 +1,21 @@
 //! Gives the stocks of a recording their trading hours (docs/concepts/fills.md).
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use anyhow::{Context, Result, ensure};
-use cli_support::text::count;
+use anyhow::{Context, Result, bail};
+use cli_support::escaped::Escaped;
 use config::{Config, Instrument, Schedule};
 use feed::update::Detail;
-use protocol::Stamp;
-use protocol::date::day_text;
-use recordings::{Recording, SessionFit};
+use protocol::calendar::TradingCalendar;
+use protocol::date::second_text;
+use protocol::{SECOND_NS, Stamp};
+use recordings::{DatedBy, Recording, SessionFit, Zone, local_time};
 
 use crate::demo_stocks::CONFIGURATION;
-use crate::trading_hours::{OUTSIDE_PERCENT_MAX, fit_percent, suggest};
+use crate::replay::Replay;
 
-/// With less of its data inside, a recording has other hours or a wrong time zone. New York's extended hours give 40,
-/// and less with a half day. A market that never closes gives at most 27.
-const INSIDE_PERCENT_MIN: u64 = 40;
-const EXTENDED_INSIDE_PERCENT_MIN: u64 = 30;
-/// The most days that a warning names.
-const DAYS_NAMED_MAX: usize = 30;
+const CUT_CANDLES: &str = "Some candles reach beyond the open or the close, so the sessions have prices of the \
+                           extended hours. Use shorter candles.";
 
 /// Gives the calendars the offsets of their zones in the years of a replay.
 pub fn cover_year(instruments: &mut [Instrument], start: Stamp) {
@@ -40,15 +36,24 @@ pub fn usual_schedule(config: &Config) -> Result<Schedule> {
     Ok(Schedule { price_limit: 0, ..schedule })
 }
 
-/// Plays the listings that have a calendar inside its sessions. `defined` has the instrument of each listing. Those
-/// that the configuration lacks get `usual`, if their data fits it. Returns the schedule that each has got in that way.
-/// With `has_own_hours`, `usual` comes from `--hours`.
+/// What the user has said about the stocks of a recording.
+pub struct StockFlags<'a> {
+    /// The schedule of the listings that the configuration lacks.
+    pub usual: Option<Schedule>,
+    pub dated_by: Option<DatedBy>,
+    /// Opens the same files, with a zone for the times that have none.
+    pub reopen: &'a dyn Fn(Zone) -> Result<Recording>,
+}
+
+type Calendars = [Option<Arc<TradingCalendar>>];
+
+/// Plays the listings that have a calendar inside its sessions. `defined` has the instrument of each listing. Returns
+/// the schedule of each that has got the usual one.
 pub fn fit_to_sessions(
     recording: &mut Recording,
     defined: &[Instrument],
     config: &mut Config,
-    mut usual: Option<Schedule>,
-    has_own_hours: bool,
+    StockFlags { mut usual, dated_by, reopen }: StockFlags<'_>,
 ) -> Result<Vec<Option<Schedule>>> {
     cover_year(&mut config.venue.instruments, recording.start());
     let configured = Vec::from_iter(defined.iter().map(|own| {
@@ -63,7 +68,7 @@ pub fn fit_to_sessions(
             .map(|listing| matches!(listing.detail, Detail::Trades | Detail::Synthetic)),
     );
     usual.iter_mut().for_each(|schedule| schedule.cover_time(recording.start()));
-    let mut added = Vec::from_iter(
+    let added = Vec::from_iter(
         (0..defined.len())
             .map(|index| usual.filter(|_| is_played[index] && configured[index].is_none())),
     );
@@ -71,6 +76,19 @@ pub fn fit_to_sessions(
         let schedule = configured[index].map_or(added[index], |instrument| instrument.calendar)?;
         (is_played[index] && schedule.calendar.has_sessions()).then(|| Arc::new(schedule.calendar))
     }));
+    if calendars.iter().any(Option::is_some) {
+        let mut fits = recording.fit(&calendars)?;
+        if recording.has_local_times() {
+            choose_zone(recording, &mut fits, &calendars, reopen)?;
+        }
+        for (index, fit) in fits.iter().enumerate() {
+            let Some(fit) = fit.as_ref().filter(|fit| fit.has_other_hours()) else { continue };
+            let symbol = Escaped(&recording.listings()[index].symbol);
+            bail!("{symbol}: {}", other_hours(fit, configured[index].is_some()));
+        }
+        describe(recording, &fits);
+        recording.set_sessions(fits, dated_by)?;
+    }
     let mut always_open = configured.iter().flatten().filter(|own| own.calendar.is_none());
     if let Some(first) = always_open.next().filter(|_| usual.is_some()) {
         recording.add_caveat(format!(
@@ -78,166 +96,106 @@ pub fn fit_to_sessions(
             first.definition.symbol
         ));
     }
-    if calendars.iter().all(Option::is_none) {
-        return Ok(added);
-    }
-    let mut fits = recording.fit(&calendars)?;
-    let has_local_times = recording.has_local_times();
-    let mut caveats = Vec::new();
-    let origin = if has_own_hours { Origin::Hours } else { Origin::Stocks };
-    let of_usual = Stocks::of(&fits, |index| added[index].is_some(), has_local_times, origin);
-    if let Some(caveat) = of_usual.misfit() {
-        caveats.push(caveat);
-        for (fit, schedule) in fits.iter_mut().zip(&mut added) {
-            fit.take_if(|_| schedule.take().is_some());
-        }
-    } else {
-        caveats.extend(of_usual.caveats());
-    }
-    let of_configured =
-        Stocks::of(&fits, |index| added[index].is_none(), has_local_times, Origin::Configuration);
-    caveats.extend(of_configured.caveats());
-    if fits.iter().any(Option::is_some) {
-        ensure!(
-            fits.iter().any(|fit| fit.as_ref().is_none_or(|fit| fit.inside > 0)),
-            "no data lies in the trading hours. {}",
-            caveats.join(" ")
-        );
-        recording.set_sessions(&fits)?;
-    }
-    caveats.into_iter().for_each(|caveat| recording.add_caveat(caveat));
     Ok(added)
 }
 
-/// Where a calendar comes from.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Origin {
-    Stocks,
-    Hours,
-    /// `--hours` does not replace it.
-    Configuration,
+/// Gives each stock the days of its rows: the calendar of the replay's start, and then the later ones.
+pub fn set_calendars(replay: &mut Replay, defined: &mut [Instrument], config: &mut Config) {
+    let mut later = Vec::new();
+    for (listing, own) in defined.iter_mut().enumerate() {
+        let Some(sessions) = replay.recording.sessions(listing) else { continue };
+        let symbol = own.definition.symbol;
+        let mut instruments = config.venue.instruments.iter_mut();
+        let configured = instruments.find(|other| other.definition.symbol == symbol);
+        let Some(schedule) = &mut configured.unwrap_or(own).calendar else { continue };
+        schedule.calendar = *sessions.days.calendar_at(replay.span.0);
+        for &(from, calendar) in sessions.days.calendars_after(replay.span.0) {
+            later.push((from, Schedule { calendar, ..*schedule }.command(symbol, false)));
+        }
+    }
+    later.sort_by_key(|(from, _)| *from);
+    replay.rounds.calendars = later.into();
 }
 
-/// Stocks that share their warnings.
-struct Stocks<'a> {
-    fits: Vec<&'a SessionFit>,
-    has_local_times: bool,
-    origin: Origin,
+/// Times of day without a zone get the one zone in which all rows lie in the sessions: UTC, or that of the exchange.
+fn choose_zone(
+    recording: &mut Recording,
+    fits: &mut Vec<Option<SessionFit>>,
+    calendars: &Calendars,
+    reopen: &dyn Fn(Zone) -> Result<Recording>,
+) -> Result<()> {
+    let with_times = fits.iter().flatten().find_map(|fit| Some((&fit.calendar, fit.first?)));
+    let Some((calendar, first)) = with_times.filter(|(calendar, _)| zone_of(calendar) != "UTC")
+    else {
+        return Ok(());
+    };
+    let zone = zone_of(calendar);
+    let mut local = reopen(zone.parse().map_err(anyhow::Error::msg)?)?;
+    let local_fits = local.fit(calendars)?;
+    let is_inside = |fits: &[Option<SessionFit>]| fits.iter().flatten().all(|fit| fit.outside == 0);
+    let both_or_neither = match (is_inside(fits), is_inside(&local_fits)) {
+        (true, false) => return Ok(()),
+        (false, true) => {
+            local.add_note(format!(
+                "times without a zone are read in {zone}, where all lie in the sessions"
+            ));
+            *recording = local;
+            *fits = local_fits;
+            return Ok(());
+        }
+        // In winter, London's time is UTC.
+        _ if (local.start(), local.end()) == (recording.start(), recording.end())
+            && *fits == local_fits =>
+        {
+            return Ok(());
+        }
+        (true, true) => "both in UTC and in",
+        (false, false) => "neither in UTC nor in",
+    };
+    bail!(
+        "the times have no zone, and all rows lie in the sessions {both_or_neither} {zone}: give their zone. At the \
+         exchange, the first row is at {} with `--timezone {zone}`, and at {} with `--timezone UTC`. If the stock is \
+         of another exchange, give its --hours too",
+        clock_text(first.0),
+        clock_text(local_time(calendar, first)),
+    )
 }
 
-impl<'a> Stocks<'a> {
-    fn of(
-        fits: &'a [Option<SessionFit>],
-        is_chosen: impl Fn(usize) -> bool,
-        has_local_times: bool,
-        origin: Origin,
-    ) -> Stocks<'a> {
-        let chosen = fits.iter().enumerate().filter(|(index, _)| is_chosen(*index));
-        let fits = chosen.filter_map(|(_, fit)| fit.as_ref()).collect();
-        Stocks { fits, has_local_times, origin }
-    }
+fn other_hours(fit: &SessionFit, is_configured: bool) -> String {
+    let calendar = &fit.calendar;
+    let step = if is_configured {
+        "correct its calendar in the configuration"
+    } else {
+        "give the zone and the sessions of its exchange, as in `--hours Europe/Berlin,09:00-17:30`, or correct --timezone"
+    };
+    format!(
+        "its rows do not cover the trading hours: {} of {} lie outside, and the first is at {} in {}: {step}",
+        fit.outside,
+        fit.inside + fit.outside,
+        clock_text(local_time(calendar, fit.first.unwrap_or_default())),
+        zone_of(calendar)
+    )
+}
 
-    /// The share of all data that `part` counts, rounded up.
-    fn percent(&self, part: impl Fn(&SessionFit) -> u64) -> u64 {
-        let all: u64 =
-            self.fits.iter().map(|fit| fit.inside + fit.outside + fit.on_closed_days).sum();
-        (100 * self.fits.iter().map(|fit| part(fit)).sum::<u64>()).div_ceil(all.max(1))
+/// Says what is left out.
+fn describe(recording: &mut Recording, fits: &[Option<SessionFit>]) {
+    let stocks = || fits.iter().flatten();
+    let outside: u64 = stocks().map(|fit| fit.outside).sum();
+    let inside: u64 = stocks().map(|fit| fit.inside).sum();
+    if outside > 0 {
+        let percent = (100 * outside).div_ceil(inside + outside);
+        recording.add_note(format!("the extended hours are left out: {percent} % of the data"));
     }
+    if stocks().any(|fit| fit.has_cut_candles && fit.outside > 0) {
+        recording.add_caveat(CUT_CANDLES.to_owned());
+    }
+}
 
-    /// The warning if the data is not that of these hours.
-    fn misfit(&self) -> Option<String> {
-        let percent = 100 - self.percent(|fit| fit.outside + fit.on_closed_days);
-        let is_extended = self.fits.iter().any(|fit| fit.has_extended_hours);
-        if percent >= if is_extended { EXTENDED_INSIDE_PERCENT_MIN } else { INSIDE_PERCENT_MIN } {
-            return None;
-        }
-        Some(format!(
-            "Only {percent} % of the data lies in the trading hours of --stocks, so the market is always open and has \
-             no auctions.{}",
-            self.next_step(true)
-        ))
-    }
+fn zone_of(calendar: &TradingCalendar) -> &str {
+    if calendar.zone.is_empty() { "UTC" } else { calendar.zone.as_str() }
+}
 
-    fn caveats(&self) -> Vec<String> {
-        let mut caveats = Vec::new();
-        if self.fits.iter().any(|fit| fit.sessions.has_foreign_dates) {
-            caveats.push("The candles begin in another time zone than the calendar's. They are played on their dates, in its hours.".to_owned());
-        }
-        let closed = BTreeSet::from_iter(self.fits.iter().flat_map(|fit| &fit.closed_days));
-        if !closed.is_empty() {
-            let named = closed.iter().take(DAYS_NAMED_MAX).map(|date| day_text((**date).into()));
-            let more = if closed.len() > DAYS_NAMED_MAX { " and later ones" } else { "" };
-            caveats.push(format!(
-                "The data of {} is left out, because the calendar is closed then: {}{more}.",
-                count(closed.len(), "day"),
-                Vec::from_iter(named).join(", ")
-            ));
-        }
-        let outside = self.percent(|fit| fit.outside);
-        let is_extended = self.fits.iter().any(|fit| fit.has_extended_hours);
-        let is_other_exchange =
-            !caveats.is_empty() || outside > OUTSIDE_PERCENT_MAX && !is_extended;
-        if outside > 0 {
-            caveats.push(format!(
-                "{outside} % of the data lies outside the trading hours, and is left out."
-            ));
-        }
-        if let Some(last) = caveats.last_mut() {
-            *last += &self.next_step(is_other_exchange);
-        }
-        if self.fits.iter().any(|fit| fit.has_cut_candles && fit.has_extended_hours) {
-            caveats.push(
-                "Some candles reach beyond the open or the close, so the sessions have prices of the extended hours. \
-                 Use shorter candles."
-                    .to_owned(),
-            );
-        }
-        caveats
-    }
-
-    /// Sentences that begin with a space. Without `is_other_exchange`, the calendar may well be right.
-    fn next_step(&self, is_other_exchange: bool) -> String {
-        let Some(worst) = self.fits.iter().max_by_key(|fit| fit.outside + fit.on_closed_days)
-        else {
-            return String::new();
-        };
-        let calendar = &worst.sessions.calendar;
-        let own_zone = if calendar.zone.is_empty() { "UTC" } else { calendar.zone.as_str() };
-        let own_percent = fit_percent(calendar, &worst.sample);
-        let needs_hours = is_other_exchange && self.origin == Origin::Stocks;
-        let suggestion = suggest(&worst.sample, self.has_local_times)
-            .filter(|suggestion| needs_hours || suggestion.percent > own_percent);
-        if let Some(suggestion) = suggestion.filter(|_| self.origin != Origin::Configuration) {
-            let hours = suggestion.hours;
-            let zone = hours.split(',').next().unwrap_or_default();
-            return if !suggestion.needs_timezone {
-                format!(" The times fit `--hours {hours}`, which has no holidays.")
-            } else if zone == own_zone {
-                format!(" The times fit `--timezone {zone}`.")
-            } else {
-                format!(" The times fit `--timezone {zone} --hours {hours}`.")
-            };
-        }
-        let mut step = String::new();
-        if self.has_local_times {
-            step += &format!(
-                " If the times are local, name their zone, as in `--timezone {own_zone}`."
-            );
-        }
-        if !is_other_exchange {
-            return step;
-        }
-        step + match self.origin {
-            Origin::Stocks => {
-                " For another exchange, give its zone and hours, as in `--hours Europe/Berlin,09:00-17:30`. These have no holidays."
-            }
-            Origin::Hours if worst.closed_days.is_empty() => {
-                " Check the zone and the sessions of --hours."
-            }
-            Origin::Hours => {
-                " --hours trades from Monday to Friday. For other days, give the symbol a calendar in the configuration: see `outcry docs reference/configuration`."
-            }
-            Origin::Configuration => " Check the calendar in the configuration.",
-        }
-    }
+/// A time on a local clock, as in `2024-03-01 09:30:00`.
+fn clock_text(time: u64) -> String {
+    second_text(time / SECOND_NS).trim_end_matches('Z').replace('T', " ")
 }

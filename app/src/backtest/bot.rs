@@ -7,11 +7,13 @@ use std::sync::atomic::AtomicBool;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
+use backtest::Mode;
 use backtest::faketime::BotClock;
 use backtest::progress::forward_output;
 use bot_runner::account::{KeyKind, ed25519_variables};
-use bot_runner::isolation::blocked_hosts;
-use bot_runner::problems::{self, Problem};
+use bot_runner::blocked;
+use bot_runner::folder_view::FolderView;
+use bot_runner::problems::Problem;
 use bot_runner::process::{BotProcess, Destination, Environment};
 use platform::faketime;
 use pnl::text::exact;
@@ -45,6 +47,7 @@ impl Bot {
         plan: &Plan,
         exchange: &Handles,
         folder: &Path,
+        view: Option<&FolderView>,
     ) -> Result<Bot> {
         let mut environment = environment(exchange, options.key, folder)?;
         let start = exchange.player.clock().context("the recording is not played")?.time;
@@ -55,6 +58,10 @@ impl Bot {
             _ => None,
         };
         let has_faketime = bot_clock.is_some();
+        if plan.mode() != Mode::Lockstep {
+            // Such a request makes this start void, and the bot must not go on to save anything that follows from it.
+            exchange.clock_requests.block();
+        }
         let schedule =
             plan.speed().map(|it| Arc::new(Schedule::new(&exchange.player, it, bot_clock)));
         let waiting = schedule.clone();
@@ -63,7 +70,7 @@ impl Bot {
             .scheduler
             .activity
             .watch(Box::new(move || waiting.iter().for_each(Schedule::begin)));
-        let patience = Duration::from_secs(options.patience.into());
+        let patience = Duration::from_secs(options.patience);
         let controller = if plan.pace == Pace::SkipIdle {
             let gateway = Arc::clone(&exchange.gateway);
             let player = Arc::clone(&exchange.player);
@@ -74,42 +81,45 @@ impl Bot {
         } else {
             None
         };
-        let command = options.isolation.command(&options.command, &environment)?;
+        let command = options.isolation.command(&options.command, &environment, view)?;
         let process = BotProcess::start(&command, &environment, destination(options))?;
         schedule.iter().for_each(|it| _ = it.bot_started.set(Instant::now()));
         let skipper = controller.map(|it| it.start(&process)).transpose()?;
         Ok(Bot { process, schedule, skipper, has_faketime, environment })
     }
 
-    /// Its problems so far, as warnings.
-    pub(super) fn problems(&self, exchange: &Handles) -> Vec<String> {
-        let mut found = blocked_hosts(&self.environment);
-        if let Some(log) = &exchange.gateway.shared.request_log {
-            let of_exchange = log.problems(&exchange.gateway.views().views);
-            found.extend(of_exchange.into_iter().map(|problem| Problem {
-                kind: problem.kind.to_owned(),
-                text: problem.text,
-                count: problem.count,
-                advice: problem.advice,
-            }));
-        }
-        problems::lines(&found)
-            .iter()
-            .map(|line| format!("The bot had a problem: {line}."))
-            .collect()
-    }
-
-    /// Ends the bot and all its children.
-    pub(super) fn end(self, is_interrupted: bool, stop: &AtomicBool) {
+    /// Ends the bot and all its children. Returns its problems until then.
+    pub(super) fn end(
+        self,
+        exchange: &Handles,
+        is_interrupted: bool,
+        stop: &AtomicBool,
+    ) -> Vec<Problem> {
+        let of_requests = problems_of_requests(exchange);
         let id = self.process.id();
-        match is_interrupted {
-            true => self.process.end(INTERRUPTED_GRACE_PERIOD, &AtomicBool::new(false)),
-            false => self.process.end(GRACE_PERIOD, stop),
+        if is_interrupted {
+            self.process.end(INTERRUPTED_GRACE_PERIOD, &AtomicBool::new(false));
+        } else {
+            self.process.end(GRACE_PERIOD, stop);
         }
         if self.has_faketime {
             faketime::remove_shared_memory(id);
         }
+        let blocked = self.environment.bot_folder().map(blocked::of_ended_bot);
+        [blocked.unwrap_or_default(), of_requests].concat()
     }
+}
+
+fn problems_of_requests(exchange: &Handles) -> Vec<Problem> {
+    let Some(log) = &exchange.gateway.shared.request_log else { return Vec::new() };
+    let found = log.problems(&exchange.gateway.views().views).into_iter();
+    let found = found.map(|problem| Problem {
+        kind: problem.kind.to_owned(),
+        text: problem.text,
+        count: problem.count,
+        advice: problem.advice,
+    });
+    found.collect()
 }
 
 fn environment(exchange: &Handles, key: KeyKind, folder: &Path) -> Result<Environment> {

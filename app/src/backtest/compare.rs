@@ -1,9 +1,9 @@
-//! `--vary` and `--seeds`. Each run is a process of its own, which gets the same command line and two hidden flags.
+//! `--vary` and `--seeds`. Each run is a process of its own, which gets the same command line and some hidden flags.
 
 use std::borrow::Cow;
 use std::ffi::OsString;
 use std::fs::{self, File};
-use std::io::{Read, Seek, SeekFrom, Write, stderr};
+use std::io::{Read, Seek, SeekFrom, Write};
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
@@ -13,20 +13,21 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use backtest::comparison::{Comparison, RunResult, Runs};
-use backtest::progress::RunsBar;
+use backtest::progress::ProgressBar;
 use backtest::{Outcome, Problem};
-use bot_runner::changed_files::ChangedFiles;
 use bot_runner::isolation::Isolation;
 use bot_runner::notice;
 use bot_runner::process::Environment;
 use bot_runner::run_container::RunContainer;
+use bot_runner::run_files::RunFiles;
 use cli_support::text::command_line;
 use history::read::export::escape_formula;
 use protocol::Amount;
 use recordings::Recording;
 use rustix::process::{Pid, Signal, kill_process};
 
-use super::options::{Backtest, is_standard_output};
+use super::options::Backtest;
+use super::reports;
 use crate::arguments::Settings;
 use crate::commands::load_with_names;
 use crate::markets::ReadOptions;
@@ -55,8 +56,12 @@ fn runs(options: &Backtest) -> Result<Runs> {
 
 /// Returns the options with which the process of one run works.
 pub(super) fn options_of_run(options: &Backtest, folder: &Path, run: usize) -> Result<Backtest> {
-    let mut own =
-        Backtest { seed: runs(options)?.seed(run), report: None, json: None, ..options.clone() };
+    let mut own = Backtest {
+        seed: runs(options)?.seed(run),
+        report: Vec::new(),
+        json: None,
+        ..options.clone()
+    };
     if folder.join(RECORDING).exists() {
         own.markets.market = vec![folder.join(RECORDING)];
         own.markets.read = ReadOptions::default();
@@ -65,7 +70,7 @@ pub(super) fn options_of_run(options: &Backtest, folder: &Path, run: usize) -> R
 }
 
 pub(super) fn write_result(outcome: &Outcome, folder: &Path, run: usize) -> Result<()> {
-    let result = RunResult::of(outcome, folder.join(RECORDING).exists());
+    let result = RunResult::of(outcome);
     Ok(fs::write(result_file(folder, run), result.0.to_string())?)
 }
 
@@ -84,9 +89,10 @@ pub(super) fn compare(options: &Backtest, stop: &AtomicBool, out: &mut dyn Write
     } else {
         options.comparison.jobs.map_or(cores, usize::from)
     };
-    let mut files = ChangedFiles::watch(options.isolation.working_folder());
+    let files = RunFiles::prepare(&options.isolation)?;
     let results = Processes {
         isolation: &options.isolation,
+        files: &files,
         runs: &runs,
         folder: folder.path(),
         running: Vec::new(),
@@ -98,7 +104,7 @@ pub(super) fn compare(options: &Backtest, stop: &AtomicBool, out: &mut dyn Write
         recordings,
         runs,
         results,
-        changed_files: files.warning(),
+        changed_files: files.keep().map(|folder| folder.display().to_string()),
     };
     write_reports(options, &comparison, out)?;
     if stop.load(Ordering::Acquire) {
@@ -121,13 +127,8 @@ fn convert_recording(options: &Backtest, to: &Path) -> Result<()> {
         markets.recording_options(options.seed, markets.shape.over(config.local.book_shape));
     let recording = Recording::open(&markets.market, &reading)?;
     recording.warnings().iter().for_each(|warning| notice(warning));
-    // The compact format has no dividends or splits, and does not say whether the times had a zone.
-    let is_converted =
-        (0..recording.listings().len()).any(|listing| recording.may_hide_actions(listing));
-    let loses_warnings = is_converted
-        || recording.unadjusted_note().is_some()
-        || (options.stocks && recording.has_local_times());
-    if recording.has_paths_in_its_updates() || loses_warnings {
+    recording.notes().iter().for_each(|note| notice(note));
+    if !recording.converts_without_loss() {
         return Ok(());
     }
     let file = File::create(to).context("cannot write a temporary file: set TMPDIR")?;
@@ -146,6 +147,7 @@ struct Running {
 
 struct Processes<'a> {
     isolation: &'a Isolation,
+    files: &'a RunFiles,
     runs: &'a Runs,
     folder: &'a Path,
     running: Vec<Running>,
@@ -156,11 +158,12 @@ impl Processes<'_> {
         let count = self.runs.count();
         let mut results =
             vec![RunResult::without_figures("interrupted", "The run was not started."); count];
-        let mut bar = RunsBar::start(count);
+        let mut bar = ProgressBar::start();
         let mut started = 0;
         let mut is_stopping = false;
+        let mut shared_files = None;
         loop {
-            if !is_stopping && stop.load(Ordering::Acquire) {
+            if !is_stopping && (stop.load(Ordering::Acquire) || shared_files.is_some()) {
                 is_stopping = true;
                 self.interrupt();
             }
@@ -169,15 +172,20 @@ impl Processes<'_> {
                 started += 1;
             }
             if self.running.is_empty() {
-                return Ok(results);
+                break;
             }
-            bar.show(started - self.running.len());
+            bar.show_runs((started - self.running.len()) as u32, count as u32);
             thread::sleep(POLL_INTERVAL);
             let has_ended = |running: &mut Running| !matches!(running.child.try_wait(), Ok(None));
             for Running { run, .. } in Vec::from_iter(self.running.extract_if(.., has_ended)) {
                 results[run] = self.take_result(run);
+                shared_files = shared_files.or_else(|| self.files.failure());
             }
         }
+        if let Some(failure) = shared_files {
+            results.iter_mut().for_each(|result| make_void(result, &failure));
+        }
+        Ok(results)
     }
 
     fn start(&self, run: usize) -> Result<Running> {
@@ -188,7 +196,11 @@ impl Processes<'_> {
             .context("no command follows --")?;
         let mut folder = OsString::from("--comparison-folder=");
         folder.push(self.folder);
-        arguments.splice(end..end, [folder, format!("--comparison-run={run}").into()]);
+        let mut flags = vec![folder, format!("--comparison-run={run}").into()];
+        if let Some(written) = self.files.folder_of(&self.name_of(run)) {
+            flags.extend(["--run-files".into(), written.into()]);
+        }
+        arguments.splice(end..end, flags);
         let output = File::create(output_file(self.folder, run))?;
         arguments.insert(0, sdk::this_program().into());
         let container = self.isolation.open_container(&Environment::default())?;
@@ -203,6 +215,13 @@ impl Processes<'_> {
             child: command.spawn().context("cannot start a run")?,
             _container: container,
         })
+    }
+
+    /// As in `3-FAST=5-SLOW=50-seed=7`. The number is the run's place in the JSON and the CSV file.
+    fn name_of(&self, run: usize) -> String {
+        let values = self.runs.values(run).into_iter();
+        let values = String::from_iter(values.map(|(name, value)| format!("-{name}={value}")));
+        format!("{}{values}-seed={}", run + 1, self.runs.seed(run))
     }
 
     fn take_result(&self, run: usize) -> RunResult {
@@ -239,6 +258,13 @@ impl Drop for Processes<'_> {
     }
 }
 
+/// Takes the figures from a run that has shared the bot's files with others.
+fn make_void(result: &mut RunResult, failure: &str) {
+    let mut void = RunResult::without_figures("shared-files", &format!("{failure}."));
+    void.0["unreachable"] = result.unreachable().collect();
+    *result = void;
+}
+
 fn last_line(path: &Path) -> Option<String> {
     let mut file = File::open(path).ok()?;
     file.seek(SeekFrom::Start(file.metadata().ok()?.len().saturating_sub(OUTPUT_END_BYTES)))
@@ -249,27 +275,13 @@ fn last_line(path: &Path) -> Option<String> {
 }
 
 fn write_reports(options: &Backtest, comparison: &Comparison, out: &mut dyn Write) -> Result<()> {
-    let write = |path: &Path, bytes: &[u8]| {
-        fs::write(path, bytes).with_context(|| format!("cannot write {}", path.display()))
-    };
-    let json = format!("{:#}\n", comparison.to_json());
-    // A reader that closes the pipe early must not cost the files.
-    let printed = match options.json.as_deref().filter(|path| is_standard_output(path)) {
-        Some(_) => write!(stderr(), "{comparison}").and_then(|()| out.write_all(json.as_bytes())),
-        None => write!(out, "{comparison}"),
-    };
-    let printed = printed.and_then(|()| out.flush());
-    if let Some(path) = &options.report {
-        write(path, comparison.html().as_bytes())?;
-        notice(&format!("the report is in {}", path.display()));
-    }
-    if let Some(path) = options.json.as_deref().filter(|path| !is_standard_output(path)) {
-        write(path, json.as_bytes())?;
-    }
+    // A reader that closes the pipe early must not cost the table.
+    let written = reports::write(options, comparison, out);
     if let Some(path) = &options.comparison.csv {
-        write(path, &csv(comparison)?)?;
+        fs::write(path, csv(comparison)?)
+            .with_context(|| format!("cannot write {}", path.display()))?;
     }
-    Ok(printed?)
+    written
 }
 
 fn csv(comparison: &Comparison) -> Result<Vec<u8>> {

@@ -3,27 +3,28 @@
 
 mod bot;
 mod compare;
+mod first_start;
 mod options;
+mod reports;
 mod results;
 mod run;
 mod venue;
 
 use std::collections::BTreeSet;
-use std::fs::{self, File};
-use std::io::{BufWriter, Write, stderr};
+use std::fs;
+use std::io::Write;
 use std::ops::ControlFlow;
 use std::path::Path;
 use std::sync::atomic::Ordering;
 
 use anyhow::{Context, Result, ensure};
-use backtest::plan::{PaceFlags, Plan};
-use backtest::{Mode, Outcome, Problem, html, write_json};
+use backtest::plan::{Pace, PaceFlags, Plan};
+use backtest::{Outcome, Problem};
 use bot_runner::notice;
 use cli_support::Signals;
 use cli_support::report_file::check_writable;
 
 pub use options::Backtest;
-use options::is_standard_output;
 
 /// Runs the backtest, and returns the exit code.
 pub fn backtest(options: &Backtest, signals: &Signals, out: &mut dyn Write) -> Result<u8> {
@@ -38,6 +39,7 @@ pub fn backtest(options: &Backtest, signals: &Signals, out: &mut dyn Write) -> R
     })?;
     options.account.check()?;
     options.isolation.check(&options.command)?;
+    options.isolation.require_program(&options.command)?;
     check_paths(options)?;
     crate::logging::hide_info();
     let comparison = &options.comparison;
@@ -55,30 +57,32 @@ pub fn backtest(options: &Backtest, signals: &Signals, out: &mut dyn Write) -> R
     if comparison.is_wanted() {
         return compare::compare(options, &signals.stop, out);
     }
-    run_and_report(options, plan, signals, |outcome| write_reports(options, outcome, out))
+    run_and_report(options, plan, signals, |outcome| reports::write(options, outcome, out))
 }
 
 fn run_and_report(
     options: &Backtest,
-    mut plan: Plan,
+    plan: Plan,
     signals: &Signals,
     report: impl FnOnce(&Outcome) -> Result<()>,
 ) -> Result<u8> {
+    let mut start = (plan, None);
     let outcome = loop {
-        plan = match run::run(options, plan, &signals.stop) {
+        start = match run::run(options, start, &signals.stop) {
             Ok(ControlFlow::Break(outcome)) => break outcome,
-            Ok(ControlFlow::Continue(plan)) => plan,
+            Ok(ControlFlow::Continue(start)) => start,
             Err(error) if signals.stop.load(Ordering::Acquire) => {
                 notice(&format!("{error:#}"));
                 return Ok(Problem::Interrupted.exit_code());
             }
             Err(error) => return Err(error),
         };
-        notice(match plan.mode() {
-            Mode::Lockstep => {
-                "the bot moves the clock, so it is started again; --lockstep avoids that"
-            }
-            _ => "the bot has not moved the clock, so it is started again; --speed 1 avoids that",
+        let (plan, _) = &start;
+        notice(if plan.pace == Pace::Lockstep {
+            "the bot moves the clock, so it is started again; --lockstep avoids that"
+        } else {
+            "the bot has failed at a rate limit, so it is started again in case it moves the clock; --lockstep or \
+             --skip-idle avoids that"
         });
         options.data.as_deref().map_or(Ok(()), empty_folder)?;
     };
@@ -88,8 +92,9 @@ fn run_and_report(
 
 /// Fails now for what would otherwise fail after a long run.
 fn check_paths(options: &Backtest) -> Result<()> {
-    let json = options.json.iter().filter(|it| !is_standard_output(it));
-    let files = Vec::from_iter(options.report.iter().chain(json).chain(&options.comparison.csv));
+    let reports = reports::files(options);
+    let files = reports.iter().map(|file| &file.path).chain(&options.comparison.csv);
+    let files = Vec::from_iter(files);
     for file in &files {
         check_writable(file)?;
         let is_same = |it: &Path| {
@@ -126,26 +131,4 @@ fn empty_folder(folder: &Path) -> Result<()> {
         })
     };
     remove().with_context(|| format!("cannot empty {}", folder.display()))
-}
-
-fn write_reports(options: &Backtest, outcome: &Outcome, out: &mut dyn Write) -> Result<()> {
-    let cannot_write = |path: &Path| format!("cannot write {}", path.display());
-    // A reader that closes the pipe early must not cost the files.
-    let printed = match options.json.as_deref().filter(|it| is_standard_output(it)) {
-        Some(_) => write!(stderr(), "{outcome}").and_then(|()| write_json(outcome, out)),
-        None => write!(out, "{outcome}"),
-    };
-    let printed = printed.and_then(|()| out.flush());
-    if let Some(path) = &options.report {
-        fs::write(path, html(outcome)).with_context(|| cannot_write(path))?;
-        notice(&format!("the report is in {}", path.display()));
-    }
-    if let Some(path) = options.json.as_ref().filter(|it| !is_standard_output(it)) {
-        let written = File::create(path).map(BufWriter::new).and_then(|mut file| {
-            write_json(outcome, &mut file)?;
-            file.flush()
-        });
-        written.with_context(|| cannot_write(path))?;
-    }
-    Ok(printed?)
 }

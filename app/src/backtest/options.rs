@@ -11,9 +11,11 @@ use bot_runner::isolation::Isolation;
 use clap::builder::Resettable;
 use clap::{Arg, Args, value_parser};
 use cli_support::open::path_parser;
+use cli_support::report_file::ReportFile;
 use gateway_faults::parse_latency;
 use markets::time;
 use protocol::Stamp;
+use user_input::duration;
 
 use crate::markets::Markets;
 
@@ -21,7 +23,7 @@ use crate::markets::Markets;
 #[command(mut_args(adapt_flag_of_serve))]
 pub struct Backtest {
     /// Run an unmodified bot at full speed: whenever it waits, its clock and the market jump to its next timer
-    /// or message
+    /// or message; the default, unless the bot moves the clock itself
     #[arg(long, conflicts_with_all = ["speed", "lockstep"])]
     pub skip_idle: bool,
     /// Delay orders and cancels by this much market time, as in 30ms
@@ -31,21 +33,21 @@ pub struct Backtest {
     #[arg(long, default_value_t = 7)]
     pub seed: u64,
     /// Address to listen on, for a bot that reads it from a file; default: a free port on 127.0.0.1
-    #[arg(long, alias = "port", value_name = "ADDR")]
+    #[arg(long, value_name = "ADDR")]
     pub listen: Option<String>,
     /// Seconds that the bot has for its first request, and for each move of a clock that waits for it
     #[arg(long, value_name = "SECONDS", default_value_t = 300)]
-    #[arg(value_parser = value_parser!(u32).range(1..))]
-    pub patience: u32,
+    #[arg(value_parser = duration::seconds(1..=u32::MAX.into()))]
+    pub patience: u64,
     /// Configuration file (TOML), for example with other fees or filters
     #[arg(long, value_name = "FILE", value_parser = path_parser())]
     pub config: Option<PathBuf>,
     /// Override a setting, as in `--set server.rate_limits=true`; may be repeated
     #[arg(long = "set", value_name = "KEY=VALUE")]
     pub set: Vec<String>,
-    /// Write a report as one HTML file
-    #[arg(long, value_name = "FILE", value_parser = path_parser(), help_heading = "Result")]
-    pub report: Option<PathBuf>,
+    /// Write a report: HTML (.html), JSON (.json) or JUnit (.xml); may be repeated
+    #[arg(long, value_name = "FILE", help_heading = "Result")]
+    pub report: Vec<ReportFile>,
     /// Write the result as JSON to this file, or with - to standard output
     #[arg(long, value_name = "FILE|-", value_parser = path_parser(), help_heading = "Result")]
     pub json: Option<PathBuf>,
@@ -123,7 +125,7 @@ fn adapt_flag_of_serve(flag: Arg) -> Arg {
             .help("Recordings: files or folders, or `generated` for generated prices")
             .help_heading(None),
         "speed" => flag.value_name("X").help(
-            "Speed for an unmodified bot, as a multiple of real time; needs libfaketime; default: 1",
+            "Run an unmodified bot at this multiple of real time, not on simulated time; above 1 it needs libfaketime",
         ),
         "lockstep" => flag.help("The bot moves the clock itself; default: recognized by its requests"),
         "mirror_bots" => flag.hide(true).requires(Resettable::Reset).conflicts_with(Resettable::Reset),

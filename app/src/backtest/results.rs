@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Context, Result};
+use backtest::Expiries;
+use bot_runner::notice;
 use bus::EventReader;
 use feed::update::{Detail, Listing};
 use gateway_core::price_source;
@@ -11,11 +13,11 @@ use pnl::text::rounded;
 use pnl::{Layout, Ratio, Summary, WholeAccount, WholeTracker};
 use protocol::futures::LiquidationBegan;
 use protocol::mirror::ClockAction;
-use protocol::{AccountId, Event, InstrumentDefinition, MILLISECOND_NS, Stamp};
+use protocol::{AccountId, Event, InstrumentDefinition, InstrumentId, MILLISECOND_NS, Stamp};
 
 use super::venue::Recorded;
 use crate::serve::embedded::Handles;
-use crate::serve::performance::rejected_orders;
+use crate::serve::views::performance::rejected_orders;
 
 /// The number of events that are read between two checks of the bot and the clock.
 const EVENTS_PER_POLL: usize = 50_000;
@@ -32,11 +34,15 @@ pub(super) struct Results {
     has_gaps: bool,
     account: AccountId,
     liquidations: Liquidations,
+    expiries: Expiries,
+    /// The symbols whose source has had a trade with a quantity.
+    with_volume: BTreeSet<InstrumentId>,
 }
 
 pub(super) struct Finished {
     pub(super) whole: WholeAccount,
     pub(super) liquidations: Liquidations,
+    pub(super) expiries: Expiries,
     pub(super) has_gaps: bool,
 }
 
@@ -66,6 +72,8 @@ impl Results {
         Ok(Results {
             account: account.context("the bot has no account")?,
             liquidations: Vec::new(),
+            expiries: Expiries::default(),
+            with_volume: BTreeSet::new(),
             reader: EventReader::from_start(&exchange.readers)?,
             tracker,
             end: clock.to.unwrap_or(Stamp::NEVER),
@@ -83,7 +91,13 @@ impl Results {
             if let Event::MirrorWithdrawn(it) = seen.event {
                 self.has_gaps |= it.reason.as_str() == mirror::NO_DATA;
             }
+            if let Event::SourceTraded(traded) = seen.event
+                && traded.each().any(|(_, trade)| !trade.quantity.is_zero())
+            {
+                self.with_volume.insert(traded.instrument);
+            }
             if seen.command.stamp <= self.end {
+                self.expiries.apply(seen.event, self.account);
                 self.tracker.apply(seen.event, seen.command.stamp);
                 if let Event::LiquidationBegan(it) = seen.event
                     && it.account == self.account
@@ -112,6 +126,7 @@ impl Results {
         for summary in whole.summaries_mut() {
             summary.set_sources(&sources);
             summary.set_known_depths(&depths);
+            clear_unknown_shares(summary, &self.with_volume, exchange);
         }
         let summary = &whole.total.summary;
         let mut late = rejections.newest(Some(account)).filter(|it| it.stamp > self.end);
@@ -148,8 +163,37 @@ impl Results {
         warnings.extend(slippage_warning(summary, exchange));
         warnings.extend_from_slice(&exchange.tick_warnings);
         warnings.extend(exchange.recording.caveats());
+        exchange.recording.notes().iter().for_each(|note| notice(note));
         warnings.extend(exchange.contracts.iter().flat_map(|it| it.warnings.clone()));
-        Ok(Finished { whole, liquidations: self.liquidations, has_gaps: self.has_gaps })
+        Ok(Finished {
+            whole,
+            liquidations: self.liquidations,
+            expiries: self.expiries,
+            has_gaps: self.has_gaps,
+        })
+    }
+}
+
+/// If the candles of a stock have no volume, the bot's own fills are all that has traded. That is no share of a market.
+fn clear_unknown_shares(
+    summary: &mut Summary,
+    with_volume: &BTreeSet<InstrumentId>,
+    exchange: &Handles,
+) {
+    for (listing, instrument) in exchange.instruments.iter().enumerate() {
+        if exchange.listings[listing].candle_ns == 0
+            || exchange.recording.sessions(listing).is_none()
+        {
+            continue;
+        }
+        let traded =
+            summary.symbols.iter_mut().find(|traded| traded.symbol == instrument.symbol.as_str());
+        if let Some(traded) = traded
+            && !with_volume.contains(&traded.instrument)
+            && let Some(size) = &mut traded.size
+        {
+            size.share_max = None;
+        }
     }
 }
 
@@ -178,7 +222,8 @@ fn slippage_warning(summary: &Summary, exchange: &Handles) -> Option<String> {
     let is_synthetic =
         |listing: &Listing| matches!(listing.detail, Detail::Trades | Detail::Synthetic);
     let Summary { slippage, fees, quote, .. } = summary;
-    let decides = 2 * slippage.0 > summary.trading_profit().0.abs().max(fees.0);
+    let decides = 2 * slippage.0 > summary.trading_profit().0.abs().max(fees.0)
+        && !summary.is_negligible(*slippage);
     (decides && exchange.listings.iter().any(is_synthetic)).then(|| {
         format!(
             "Slippage in a synthetic book cost {} {quote}, so it decides this result. Try smaller orders, other values \

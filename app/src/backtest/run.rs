@@ -5,14 +5,16 @@ use std::ops::ControlFlow;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, SystemTime};
 
 use anyhow::{Context, Result};
-use backtest::plan::{Pace, Plan};
+use backtest::plan::Plan;
 use backtest::progress::ProgressBar;
 use backtest::review::{Played, Review, review};
 use backtest::watch::{Ending, Observation, Watch, announce};
-use backtest::{DataKind, Outcome, Problem, clock, span_text};
+use backtest::{DataKind, Outcome, Problem, clock, problem_warning, span_text};
+use bot_runner::folder_view::FolderView;
+use bot_runner::{blocked, problems};
 use cli_support::text::command_line;
 use feed::update::{Detail, Listing};
 use markets::demo_account::ACCOUNT;
@@ -21,6 +23,7 @@ use pnl::Summary;
 use protocol::{Amount, InstrumentDefinition, MILLISECOND_NS, Stamp};
 
 use super::bot::Bot;
+use super::first_start::FirstStartFiles;
 use super::options::Backtest;
 use super::results::{Finished, Results};
 use super::venue;
@@ -28,19 +31,25 @@ use super::venue::Recorded;
 use crate::serve::embedded::{EmbeddedExchange, Handles};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
+/// Too many requests, and too many orders.
+const RATE_LIMIT_CODES: [i32; 2] = [-1003, -1015];
 
-/// Runs the bot once. Returns the outcome, or the plan with which it has to be run again.
+/// The plan of a start, and what an earlier start has left.
+pub(super) type Start = (Plan, Option<FirstStartFiles>);
+
+/// Runs the bot once. Returns the outcome, or how it has to be run again.
 pub(super) fn run(
     options: &Backtest,
-    plan: Plan,
+    (plan, earlier_files): Start,
     stop: &AtomicBool,
-) -> Result<ControlFlow<Outcome, Plan>> {
+) -> Result<ControlFlow<Outcome, Start>> {
     let folder = platform::temporary::folder("outcry-backtest-")
         .context("cannot make a temporary folder: set TMPDIR")?;
     let runtime = platform::memory_folder("outcry-backtest-")?;
     let data = options.data.clone().unwrap_or_else(|| folder.path().join("data"));
     let (mut thread, exchange) = venue::start(options, &plan, (&data, runtime.path()), stop)?;
-    let ended = Run { options, exchange: &exchange, stop }.play(plan, &mut thread, folder.path());
+    let ended = Run { options, exchange: &exchange, earlier_files: earlier_files.as_ref(), stop }
+        .play(plan, &mut thread, folder.path());
     drop(exchange);
     thread.stop().and(ended)
 }
@@ -48,6 +57,7 @@ pub(super) fn run(
 struct Run<'a> {
     options: &'a Backtest,
     exchange: &'a Handles,
+    earlier_files: Option<&'a FirstStartFiles>,
     stop: &'a AtomicBool,
 }
 
@@ -57,31 +67,59 @@ impl Run<'_> {
         plan: Plan,
         thread: &mut EmbeddedExchange,
         folder: &Path,
-    ) -> Result<ControlFlow<Outcome, Plan>> {
-        let Run { options, exchange, stop } = *self;
+    ) -> Result<ControlFlow<Outcome, Start>> {
+        let Run { options, exchange, earlier_files, stop } = *self;
         let quote = venue::quote(options, Recorded::of(exchange))?;
         let (mut results, settings) = (
             Results::new(exchange, quote.as_str(), options.test_from)?,
             venue::settings(options, exchange),
         );
-        if plan.pace != Pace::Undecided {
+        if !plan.is_default {
             announce(&plan);
         }
-        let mut bot = Bot::start(options, &plan, exchange, folder)?;
-        let mut watch =
-            Watch::new(plan, Duration::from_secs(options.patience.into()), Instant::now());
+        let run_files = options.isolation.run_files.as_deref();
+        let view = run_files.map(|written| FolderView::open(written, folder)).transpose()?;
+        let started = SystemTime::now();
+        let mut bot = Bot::start(options, &plan, exchange, folder, view.as_ref())?;
+        let mut watch = Watch::new(plan, Duration::from_secs(options.patience), Instant::now());
         let ending = self.watch(&mut watch, &mut bot, &mut results, thread);
         // The market does not move on while the bot shuts down.
         watch.warnings.extend(bot.skipper.iter().flat_map(|it| it.stop_market()));
         let paused = clock::request(&exchange.player, "pause");
-        watch.warnings.extend(bot.problems(exchange));
-        bot.end(self.is_stopped(), stop);
+        let bot_problems = bot.end(exchange, self.is_stopped(), stop);
+        let lines = problems::lines(&bot_problems);
+        watch.warnings.extend(lines.iter().map(|line| problem_warning(line)));
         let problem = match ending? {
-            Ending::Restart(plan) => return Ok(ControlFlow::Continue(plan)),
+            Ending::Restart(plan) => {
+                let mut files = None;
+                if let Some(view) = view {
+                    view.discard()?;
+                } else if self.has_ordered() {
+                    let folder = options.isolation.working_folder();
+                    files = FirstStartFiles::find(folder, started, options.data.as_deref());
+                }
+                return Ok(ControlFlow::Continue((plan, files)));
+            }
             Ending::Finish(problem) => problem,
         };
         paused?;
-        self.outcome(watch, results, problem, settings).map(ControlFlow::Break)
+        if let Some(files) = earlier_files.filter(|_| !self.is_stopped()) {
+            files.check(true, || self.has_ordered())?;
+        }
+        let outcome = self.outcome(watch, results, problem, settings)?;
+        let unreachable = blocked::hosts(&bot_problems).into_iter().map(str::to_owned).collect();
+        Ok(ControlFlow::Break(Outcome { unreachable, ..outcome }))
+    }
+
+    fn has_ordered(&self) -> bool {
+        self.exchange.gateway.views().views.accounts.by_name(ACCOUNT).is_some_and(|account| {
+            account.all_open_count() > 0 || !account.recent_instruments().is_empty()
+        })
+    }
+
+    fn was_rate_limited(&self) -> bool {
+        let rejections = self.exchange.gateway.shared.console.rejections.lock();
+        rejections.newest(None).any(|rejection| RATE_LIMIT_CODES.contains(&rejection.code))
     }
 
     fn is_stopped(&self) -> bool {
@@ -98,6 +136,9 @@ impl Run<'_> {
         let (activity, mut bar) = (&self.exchange.gateway.scheduler.activity, ProgressBar::start());
         while !self.is_stopped() {
             thread.check()?;
+            if let Some(files) = self.earlier_files {
+                files.check(self.exchange.clock_requests.count() > 0, || self.has_ordered())?;
+            }
             // The exit comes first, so that the rest includes all that the bot has done.
             let exit = bot.process.exit_status()?;
             let clock = self.exchange.player.clock().context("the recording is not played")?;
@@ -110,18 +151,23 @@ impl Run<'_> {
                 exit,
                 lag: bot.schedule.as_ref().map(|it| it.lag(&clock)).unwrap_or_default(),
                 clock,
-                clock_requests: self.exchange.clock_requests.load(Ordering::Relaxed),
+                clock_requests: self.exchange.clock_requests.count(),
                 requests: activity.requests(),
                 has_admin_requests: activity.has_admin_requests(),
+                was_rate_limited: exit.is_some() && self.was_rate_limited(),
             };
             if let Some(ending) = watch.observe(&seen) {
                 return Ok(ending);
             }
-            if let Some((problem, warnings)) =
-                bot.skipper.as_ref().and_then(|it| it.reports.try_recv().ok())
+            if let Some(skipper) = &bot.skipper
+                && let Ok((problem, warnings)) = skipper.reports.try_recv()
             {
                 watch.warnings.extend(warnings);
-                return Ok(Ending::Finish(problem));
+                if let Some(ending) = watch.end_simulated_time(problem) {
+                    return Ok(ending);
+                }
+                // From now on the bot's own clock runs at real speed.
+                skipper.stop_market();
             }
             if !results.poll()? {
                 thread::sleep(POLL_INTERVAL);
@@ -140,7 +186,8 @@ impl Run<'_> {
         let Run { options, exchange, .. } = *self;
         let (plan, clock) = (watch.plan.clone(), clock::request(&exchange.player, "pause")?);
         let (mut warnings, too_slow) = watch.finish();
-        let Finished { whole, liquidations, has_gaps } = results.finish(exchange, &mut warnings)?;
+        let Finished { whole, liquidations, expiries, has_gaps } =
+            results.finish(exchange, &mut warnings)?;
         let damage = clock.next.is_none().then(|| damage(&exchange.player)).transpose()?.flatten();
         let wrong_sum = whole.parts.iter().find_map(Summary::wrong_sum).map(Problem::WrongSum);
         let mut outcome = Outcome {
@@ -148,17 +195,14 @@ impl Run<'_> {
             recordings: options.markets.market.iter().map(|it| it.display().to_string()).collect(),
             kinds: Vec::from_iter(BTreeSet::from_iter(exchange.listings.iter().map(kind))),
             mode: plan.mode(),
-            mode_reason: match plan.pace {
-                Pace::Undecided => {
-                    "the run ended before the bot showed whether it moves the clock".to_owned()
-                }
-                _ => plan.reason,
-            },
+            mode_reason: plan.reason,
             end: clock.to.filter(|_| clock.next.is_some() || damage.is_some()),
             shift_ms: clock.shift_ms,
             problems: problem.into_iter().chain(wrong_sum).chain(damage).chain(too_slow).collect(),
             leading_warnings: Vec::new(),
+            notes: exchange.recording.notes().to_vec(),
             warnings,
+            unreachable: Vec::new(),
             settings,
             summary: whole.total.summary,
             history: whole.total.history,
@@ -167,6 +211,7 @@ impl Run<'_> {
             periods: whole.periods,
             time_in_market: whole.time_in_market,
             liquidations,
+            expiries,
             closed_times: Vec::new(),
             revaluations: None,
             symbols: exchange.instruments.iter().map(|it| it.symbol.to_string()).collect(),

@@ -40,7 +40,7 @@ pub(super) fn start(
     set.push("demo.extras=fix".to_owned());
     if options.data.is_none() {
         // Its folder is deleted afterwards, so nothing needs to reach the disk.
-        set.push("log.async_interval_ms=60000".to_owned());
+        set.extend(["log.durability=async", "log.async_interval_ms=60000"].map(str::to_owned));
     }
     set.extend(options.set.iter().cloned());
     let serve = arguments::Serve {

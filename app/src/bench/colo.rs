@@ -60,8 +60,6 @@ fn measure(
         credentials: venue.account("socket", &assets)?,
         symbol: symbols.pop().context("the demo lacks its symbol")?,
         rounds: args.orders,
-        warm_up: 0,
-        spin: false,
     };
     let session = Session::open(&data, &venue.account("colo", &assets)?.key)?;
     let mut trader = Trader::new(session, &signals.stop)?;
@@ -70,7 +68,7 @@ fn measure(
         eprintln!("outcry: round {round} of {}", args.rounds);
         rows[0].push(trader.measure_latency(args.orders, |_| thread::yield_now())?);
         rows[1].push(trader.measure_latency(args.orders, |session| session.wait(POLL_INTERVAL))?);
-        rows[2].push(probe::run(&socket, &signals.stop)?.place);
+        rows[2].push(probe::run(&socket, &signals.stop)?);
         rates.push(trader.measure_throughput(args.orders)?);
     }
     writeln!(

@@ -25,6 +25,7 @@ use crate::discovery::EXCHANGE_ENV;
 use crate::load::{RACE, fix_address};
 
 const CONNECTIONS: usize = 8;
+const STREAMS: [&str; 2] = ["trade", "depth@100ms"];
 
 pub fn run(args: &BenchFollower, signals: &Signals, out: &mut dyn Write) -> Result<()> {
     let folder = platform::temporary::folder("outcry-bench-")
@@ -42,7 +43,8 @@ pub fn run(args: &BenchFollower, signals: &Signals, out: &mut dyn Write) -> Resu
     let accounts =
         (1..=CONNECTIONS).map(|number| venue.account(&format!("load-{number}"), &assets));
     let accounts: Vec<_> = accounts.collect::<Result<_>>()?;
-    let subscribers = (0..args.subscribers).map(|_| Subscriber::open(&venue.ws, &symbols));
+    let subscribers =
+        (0..args.subscribers).map(|_| Subscriber::open(&venue.ws, &symbols, &STREAMS));
     let subscribers = subscribers.collect::<Result<_, _>>()?;
     let mut options = LoadOptions {
         rate: args.rate,

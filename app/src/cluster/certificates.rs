@@ -6,7 +6,7 @@ use std::path::Path;
 use anyhow::{Context, Result};
 
 use super::nodes::Nodes;
-use crate::serve::demo_tls;
+use crate::serve::demo::demo_tls;
 
 /// Writes the CAs of the running nodes into one file in `folder`. Returns the variables for `demo.env`.
 pub(super) fn variables(

@@ -32,8 +32,9 @@ use super::node::Node;
 use super::nodes::Nodes;
 use super::settings::NodeSettings;
 use super::standby_ports::StandbyPorts;
+use super::user_settings;
 use super::venue::Venue;
-use crate::serve::bots::Bots;
+use crate::serve::demo::bots::Bots;
 
 const CONFIG_BYTES_MAX: u64 = 64 << 20;
 
@@ -56,17 +57,13 @@ pub fn start_drill_site(
     layout: Layout<'_>,
     may_wait: InterruptCheck<'_>,
 ) -> Result<Box<dyn ManagedCluster>> {
-    let Layout {
-        folder,
-        shared,
-        count,
-        faketime,
-        encryption,
-        has_feed,
-        has_fix,
-        mirrors: flags,
-        ..
-    } = layout;
+    let folder = layout.folder.as_path();
+    let Layout { count, faketime, has_feed, has_fix, mirrors: flags, .. } = layout;
+    user_settings::check(layout.settings)?;
+    // The error of a node would only be in its log.
+    for book in layout.feed_books {
+        live_feed::generated::expand_source(book)?;
+    }
     let (mut venue, mut traded) = venue_of(&layout)?;
     let mirrored = flags.first().map(mirrors::instruments).transpose()?.unwrap_or_default();
     venue.make_room_for(&mirrored);
@@ -87,7 +84,7 @@ pub fn start_drill_site(
     let mut settings = NodeSettings::default();
     // At a low rate a drill has many starts and little to keep.
     settings.set("log", "segment_bytes", if layout.symbols > 1 { 64 << 20 } else { 8 << 20 });
-    settings.set("data", "runtime_directory", shared.display().to_string());
+    settings.set("data", "runtime_directory", layout.shared.display().to_string());
     let dialed = |from, to| links.proxy_address(from, to);
     let clients = (0..count).map(|_| ReservedPort::take()).collect::<Result<_, _>>()?;
     let feed = if has_feed { FeedPorts::take(folder, count)? } else { None };
@@ -95,10 +92,15 @@ pub fn start_drill_site(
     let mut nodes = Nodes::new(folder, (clients, feed, fix), venue, &settings, ports, dialed)?;
     let standby_ports = layout.has_standby.then(|| StandbyPorts::take(count + 1)).transpose()?;
     for node in &mut nodes.all {
-        node.encryption = encryption;
         let file = node.config.with_extension("time");
         node.clock = faketime.map(|library| FakeClock::new(library, &file)).transpose()?;
+        node.settings = layout.settings.to_vec();
         node.arguments = flags.get(node.number - 1).map(mirrors::arguments).unwrap_or_default();
+        node.arguments.extend(layout.feed_books.iter().map(|book| format!("--feed={book}")));
+        if !layout.feed_books.is_empty() && mirrored.is_empty() {
+            // The drill's bots make the prices, and the nodes do not know their generator.
+            node.arguments.push("--set=feed.generated=following".to_owned());
+        }
         if let Some(ports) = &standby_ports {
             node.arguments.extend(ports.arguments(node.number, &[]));
         }
@@ -107,6 +109,7 @@ pub fn start_drill_site(
     if let Some(ports) = &standby_ports {
         let mut standby =
             Node::new(folder, count + 1, ReservedPort::take()?, &nodes.venue, settings)?;
+        standby.settings = layout.settings.to_vec();
         standby.arguments = ports.arguments(standby.number, &Vec::from_iter(1..=count));
         copy_secret(&nodes.all[0].data, &standby.data)?;
         standby.start()?;
@@ -121,7 +124,7 @@ pub fn start_drill_site(
         standby_ports,
         contacts,
         bot_symbols,
-        shared: shared.to_owned(),
+        shared: layout.shared,
         traded,
         has_contracts: !layout.stocks && layout.config.is_none(),
     }))
@@ -233,10 +236,6 @@ impl DrillCluster for LocalSite {
         }
     }
 
-    fn acts_immediately(&self) -> bool {
-        true
-    }
-
     fn feed(&self) -> Feed {
         let addresses = self.nodes.feed.as_ref().map(|ports| ports.addresses.clone());
         addresses
@@ -251,8 +250,8 @@ impl DrillCluster for LocalSite {
         (!addresses.is_empty()).then_some(drill::FixPorts { addresses, comp_id: None })
     }
 
-    fn links(&self) -> Option<&Links> {
-        Some(&self.links)
+    fn managed(&mut self) -> Option<&mut dyn ManagedCluster> {
+        Some(self)
     }
 
     fn act(
@@ -279,8 +278,12 @@ impl DrillCluster for LocalSite {
             NodeAction::Wipe => wipe(&node.data, &self.shared, number)?,
             NodeAction::Reboot => {
                 let file = NodeFile::read(&store::Disk, &node.data)?;
-                runtime_folder(&node.data, &file).map_or(Ok(()), fs::remove_dir_all)?;
+                for folder in [runtime_folder(&node.data, &file), file.memory_log].iter().flatten()
+                {
+                    fs::remove_dir_all(folder)?;
+                }
             }
+            NodeAction::ChangeBootId => node.reboots += 1,
             NodeAction::SetEncryption(encryption) => node.encryption = Some(encryption),
             NodeAction::Rejoin { of } => {
                 let ports = self.standby_ports.as_ref().context("the drill has no standby")?;
@@ -315,6 +318,10 @@ impl ManagedCluster for LocalSite {
         self.nodes.all.iter().map(|node| node.port.address).collect()
     }
 
+    fn shown_settings(&self) -> Vec<String> {
+        self.nodes.all[0].settings.iter().map(|setting| user_settings::shown(setting)).collect()
+    }
+
     fn key_of(&self, account: &str) -> Result<Credentials> {
         self.nodes.venue.credentials(account)
     }
@@ -327,7 +334,18 @@ impl ManagedCluster for LocalSite {
         let mut nodes =
             Vec::from_iter(self.nodes.all.iter_mut().filter(|node| numbers.contains(&node.number)));
         nodes.iter_mut().try_for_each(|node| node.start())?;
-        nodes.iter_mut().try_for_each(|node| node.wait_until_ready(&mut *may_wait))
+        while let Some(node) = nodes.pop() {
+            // Without the others, it would wait for a majority until its timeout.
+            node.wait_until_ready(|| {
+                nodes.iter_mut().try_for_each(|other| other.check_running())?;
+                may_wait()
+            })?;
+        }
+        Ok(())
+    }
+
+    fn links(&self) -> &Links {
+        &self.links
     }
 
     fn standby_links(&self) -> Option<&Links> {

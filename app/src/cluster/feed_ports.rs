@@ -9,7 +9,7 @@ use itch::receiver::Addresses;
 use sdk::ReservedPort;
 
 use crate::itch::addresses;
-use crate::serve::itch_feed::has_multicast;
+use crate::serve::gateway::itch_feed::has_multicast;
 
 #[derive(Debug)]
 pub(crate) struct FeedPorts {

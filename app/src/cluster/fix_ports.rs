@@ -6,7 +6,7 @@ use anyhow::Result;
 use gateway_fix::Role;
 use sdk::ReservedPort;
 
-use crate::serve::fix_ports::{FixAddresses, of_last_demo};
+use crate::serve::gateway::fix_ports::{FixAddresses, of_last_demo};
 
 /// The default has no ports, so FIX is off.
 #[derive(Debug, Default)]

@@ -1,12 +1,25 @@
 //! The live markets that the nodes of this machine mirror.
 
+use std::path::Path;
+
 use anyhow::Result;
 use config::Instrument;
 use drill::MirrorFlags;
+use live_feed::known_sources::KnownSources;
 use live_feed::mirroring;
 use markets::instruments;
 
 use crate::arguments::Settings;
+
+/// Without `--mirror`, the mirrors are those of the last start of the node in this folder.
+pub(super) fn or_last(given: &MirrorFlags, node_data: &Path) -> MirrorFlags {
+    let set = given.set.clone();
+    if !given.mirror.is_empty() {
+        return MirrorFlags { mirror: given.mirror.clone(), futures: given.futures, set };
+    }
+    let last = KnownSources::read(node_data).flags;
+    MirrorFlags { mirror: last.mirror, futures: last.futures, set }
+}
 
 /// Asks the venues for the instruments that the nodes are going to define.
 pub(super) fn instruments(flags: &MirrorFlags) -> Result<Vec<Instrument>> {

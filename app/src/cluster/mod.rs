@@ -11,6 +11,7 @@ pub(crate) mod node;
 pub(crate) mod nodes;
 mod settings;
 mod standby_ports;
+mod user_settings;
 pub(crate) mod venue;
 
 use std::fs::DirBuilder;
@@ -34,9 +35,11 @@ use tracing::{info, warn};
 
 use crate::arguments;
 use crate::logging::banner;
-use crate::serve::bots::Bots;
-use crate::serve::certificate::{BINANCE_NAMES, apply_demo_defaults};
-use crate::serve::{demo, web_ui};
+use crate::serve::demo;
+use crate::serve::demo::bots::Bots;
+use crate::serve::gateway::certificate::{BINANCE_NAMES, apply_demo_defaults};
+use crate::serve::gateway::web_ui;
+use crate::signals::may_go_on_starting;
 pub use drill_site::start_drill_site;
 use fair_prices::FairPrices;
 use feed_ports::FeedPorts;
@@ -57,10 +60,7 @@ const RESTART_DELAY: Duration = Duration::from_secs(3);
 /// Runs the nodes until a stop signal.
 pub fn demo(args: &arguments::Cluster, signals: &Signals) -> Result<()> {
     let began = Instant::now();
-    let running = || {
-        ensure!(!signals.stop.load(Ordering::Acquire), "stopped while it was starting");
-        Ok(())
-    };
+    let running = || may_go_on_starting(&signals.stop);
     // The error of a node would only be in its log.
     for book in &args.feed {
         live_feed::generated::expand_source(book)?;
@@ -69,7 +69,8 @@ pub fn demo(args: &arguments::Cluster, signals: &Signals) -> Result<()> {
     let mut inherited = crate::commands::load(&arguments::Settings::default())?;
     apply_demo_defaults(&mut inherited);
     let has_tls = inherited.local.tls.mode != tls::Mode::Off;
-    let mirrored = mirrors::instruments(&args.mirrors)?;
+    let mirror_flags = mirrors::or_last(&args.mirrors, &args.data.join("node-1"));
+    let mirrored = mirrors::instruments(&mirror_flags)?;
     let stocks = args.stocks.then(|| DemoStocks::shipped(&args.symbols)).transpose()?;
     ensure!(args.stocks || !args.prices.intraday, "--intraday is about stocks: add --stocks");
     ensure!(args.stocks || !args.short_sales, "--short-sales is about stocks: add --stocks");
@@ -85,7 +86,7 @@ pub fn demo(args: &arguments::Cluster, signals: &Signals) -> Result<()> {
     };
     let (mut nodes, page_token) =
         prepare(args, client_ports(args)?, (&market, &mirrored), &inherited.local)?;
-    let mut arguments = mirrors::arguments(&args.mirrors);
+    let mut arguments = mirrors::arguments(&mirror_flags);
     arguments.extend(args.feed.iter().map(|book| format!("--feed={book}")));
     let keys_file = std::path::absolute(args.data.join(crate::discovery::DEMO_ENV))?;
     arguments.push(format!("--ready-after={}", keys_file.display()));
@@ -116,7 +117,7 @@ pub fn demo(args: &arguments::Cluster, signals: &Signals) -> Result<()> {
     if has_tls || !nodes.fix.addresses.is_empty() {
         more.extend(nodes.venue.ed25519_key()?.variables(&args.data)?);
     }
-    more.extend(crate::serve::fix_ports::variables(&nodes.fix.addresses));
+    more.extend(crate::serve::gateway::fix_ports::variables(&nodes.fix.addresses));
     more.extend(nodes.feed.iter().flat_map(|it| crate::itch::addresses::variables(&it.addresses)));
     let env = demo::write_env(&args.data, &addresses, &keys, example, token, &more)?;
     if let Some(first) = nodes.all.first() {
@@ -207,7 +208,6 @@ fn prepare(
     let mut settings = NodeSettings::default();
     settings.set("limits", "retention_bytes_max", i64::from(demo::RETENTION_BYTES));
     settings.set("cluster", "kills", true);
-    settings.set("cluster", "encryption", "required");
     settings.set("faults", "enabled", true);
     settings.set("server", "request_log", true);
     settings.set("tls", "mode", if has_tls { "both" } else { "off" });

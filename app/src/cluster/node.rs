@@ -34,6 +34,10 @@ pub(crate) struct Node {
     pub(crate) clock: Option<FakeClock>,
     /// Overrides `cluster.encryption` of its file, from the next start on.
     pub(crate) encryption: Option<Encryption>,
+    /// The user's settings as `KEY=VALUE`. The other fields override them.
+    pub(crate) settings: Vec<String>,
+    /// The reboots that a drill has simulated.
+    pub(crate) reboots: u32,
     /// Further arguments of `serve`.
     pub(crate) arguments: Vec<String>,
     process: Option<Process>,
@@ -63,6 +67,8 @@ impl Node {
             port,
             clock: None,
             encryption: None,
+            settings: Vec::new(),
+            reboots: 0,
             arguments: Vec::new(),
             process: None,
         })
@@ -78,8 +84,8 @@ impl Node {
 
     /// Starts the process and does not wait until it serves.
     pub(crate) fn start(&mut self) -> Result<()> {
-        let mut command = Command::new(this_program());
-        command.arg("serve").arg("--config").arg(&self.config).args(&self.arguments);
+        let mut command = self.command(&["serve"]);
+        command.args(&self.arguments);
         if let Some(encryption) = self.encryption {
             command.args(["--set", &format!("cluster.encryption={}", encryption.as_str())]);
         }
@@ -91,14 +97,21 @@ impl Node {
 
     /// Makes its folder the first one of a cluster.
     pub(crate) fn begin(&self) -> Result<()> {
-        let mut command = Command::new(this_program());
-        command.args(["cluster", "begin", "--config"]).arg(&self.config);
+        let mut command = self.command(&["cluster", "begin"]);
         let mut process = Process::spawn(&mut command, &self.log)
             .context("cannot start `outcry cluster begin`")?;
         let status = process.wait(Duration::MAX).context("`outcry cluster begin` does not end")?;
         let output = last_lines(&process.output());
         ensure!(status.success(), "`outcry cluster begin` ended with {status}: {output}");
         Ok(())
+    }
+
+    fn command(&self, subcommand: &[&str]) -> Command {
+        let mut command = Command::new(this_program());
+        command.args(subcommand).arg("--config").arg(&self.config);
+        command.args(self.settings.iter().map(|setting| format!("--set={setting}")));
+        command.env(platform::REBOOTS_VARIABLE, self.reboots.to_string());
+        command
     }
 
     /// Waits until the node serves. An error of `may_wait` ends the wait.
@@ -116,6 +129,18 @@ impl Node {
         let (StartError::Ended(_, output) | StartError::NotReady(output)) = &mut error;
         *output = last_lines(output);
         bail!("node {} {error}", self.number)
+    }
+
+    /// Fails with its last output if its process has ended.
+    pub(crate) fn check_running(&mut self) -> Result<()> {
+        let number = self.number;
+        let process = self.process()?;
+        match process.ended() {
+            Some(status) => {
+                bail!("node {number} ended with {status}: {}", last_lines(&process.output()))
+            }
+            None => Ok(()),
+        }
     }
 
     /// Its status, once, when the process has ended by itself or was killed.

@@ -1,5 +1,6 @@
 //! A group of nodes on this machine: their configuration, start and shutdown.
 
+use std::fs::File;
 use std::path::Path;
 
 use anyhow::{Context, Result};
@@ -77,6 +78,8 @@ impl Nodes {
         for node in self.all.iter().skip(1).filter(|it| !it.data.join(SECRET_FILE).exists()) {
             copy_secret(&first.data, &node.data)
                 .with_context(|| format!("cannot make {}", node.data.display()))?;
+            // A drill may cut the power long before the kernel writes the copy.
+            File::open(node.data.join(SECRET_FILE))?.sync_all()?;
         }
         Ok(())
     }

@@ -15,7 +15,7 @@ use sdk::Credentials;
 use toml::{Table, Value};
 
 use crate::serve::demo;
-use crate::serve::demo_tls::Ed25519Key;
+use crate::serve::demo::demo_tls::Ed25519Key;
 
 const SHORT_SALES_KEY: &str = "short_sales";
 
@@ -92,11 +92,8 @@ impl Venue {
 
     /// Prepares the venue of an earlier start for this one.
     pub(crate) fn continued(self, market: &DemoMarket) -> Result<Venue> {
-        let has_stocks = self
-            .0
-            .get("instrument")
-            .and_then(|tables| tables.get(0)?.get("calendar")?.get("trading_days"))
-            .is_some();
+        let has_stocks =
+            self.0.get("instrument").and_then(|tables| tables.get(0)?.get("calendar")).is_some();
         let advice = if has_stocks { "add --stocks" } else { "leave --stocks out" };
         ensure!(
             has_stocks == market.stocks.is_some(),

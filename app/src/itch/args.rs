@@ -5,8 +5,8 @@ use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
 use cli_support::open::path_parser;
+use user_input::duration;
 
-use crate::arguments::days_since_1970;
 use crate::data_folder::DataFolder;
 
 #[derive(Debug, Subcommand)]
@@ -43,8 +43,8 @@ pub struct Listen {
     #[arg(long)]
     pub(super) symbol: Option<String>,
     /// Stop after this many seconds; default: at Ctrl-C
-    #[arg(long)]
-    pub(super) seconds: Option<u32>,
+    #[arg(long, value_parser = duration::seconds(0..=u32::MAX.into()))]
+    pub(super) seconds: Option<u64>,
     /// Number of price levels to print for each side
     #[arg(long, value_name = "N", default_value_t = 5)]
     pub(super) levels: usize,
@@ -64,7 +64,7 @@ pub struct Export {
     #[command(flatten)]
     pub(super) data: DataFolder,
     /// Folder for the files, which are named like 2026-01-31.itch50
-    #[arg(long = "out", alias = "into", value_name = "DIR", default_value = ".")]
+    #[arg(long = "out", value_name = "DIR", default_value = ".")]
     #[arg(value_parser = path_parser())]
     pub(super) into: PathBuf,
     /// Write only this day
@@ -74,5 +74,5 @@ pub struct Export {
 
 /// Reads `--day` as a day since 1970.
 fn parse_day(text: &str) -> Result<u64, &'static str> {
-    days_since_1970(text).ok_or("expected a date such as 2026-01-31")
+    protocol::date::parse_day(text).ok_or("expected a date such as 2026-01-31")
 }

@@ -1,23 +1,22 @@
 //! The line that tells two reports of `outcry load` apart: when it ran, and against what.
 
-use cli_support::escape::escaped;
+use cli_support::escaped::escaped;
 use protocol::date::second_text;
 use serde_json::Value;
 
 /// `state` is the exchange's response to `GET state`.
 pub(super) fn describe(state: &Value, unix_seconds: u64) -> String {
     let engine = &state["engine"];
-    let mode = match (state["isPolling"].as_bool(), engine["isExclusive"] == true) {
-        (None, _) => "mode unknown",
-        (Some(true), true) => "polling on a reserved core (--low-latency)",
-        (Some(true), false) => "polling without a reserved core",
-        (Some(false), true) => "reserved core without --low-latency",
-        (Some(false), false) if engine["isPinned"] == true => "pinned engine without --low-latency",
-        (Some(false), false) => "without --low-latency",
+    let mode = match (state["isPolling"] == true, engine["isExclusive"] == true) {
+        (true, true) => "polling on a reserved core (--low-latency)",
+        (true, false) => "polling without a reserved core",
+        (false, true) => "reserved core without --low-latency",
+        (false, false) if engine["isPinned"] == true => "pinned engine without --low-latency",
+        (false, false) => "without --low-latency",
     };
     let sharing =
         if engine["isShared"] == true { ", core shared with another exchange" } else { "" };
-    let version = state["version"].as_str().unwrap_or("0.10 or older");
+    let version = state["version"].as_str().unwrap_or("unknown");
     let durability = state["durability"].as_str().unwrap_or("unknown");
     let date = second_text(unix_seconds);
     escaped(&format!("{date}Z, outcry {version}, {mode}{sharing}, durability {durability}"))
@@ -37,8 +36,5 @@ mod tests {
         assert!(line.starts_with("1970-01-01"), "{line}");
         let rest = "outcry 1.2.3, polling on a reserved core (--low-latency), core shared with another exchange, durability memory";
         assert!(line.ends_with(rest), "{line}");
-        let older =
-            describe(&json!({ "durability": "async", "engine": { "isExclusive": true } }), 0);
-        assert!(older.ends_with("outcry 0.10 or older, mode unknown, durability async"), "{older}");
     }
 }

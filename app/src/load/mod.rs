@@ -1,16 +1,16 @@
 //! `outcry load`: the load generator, with accounts and keys of its own.
 
-mod chart;
 mod conditions;
 mod problems;
+mod report;
 mod sweep;
 
-use std::ffi::OsStr;
 use std::io::Write;
 use std::path::PathBuf;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context, Result, ensure};
+use cli_support::report_file::ReportFile;
 use cli_support::{Signals, progress};
 use drill::Venue;
 use load::fix_client::{FixAddress, FixKey};
@@ -19,7 +19,8 @@ use sdk::Credentials;
 use tracing::warn;
 
 pub(crate) use self::problems::RACE;
-use self::problems::{problem_of, rejections};
+use self::problems::rejections;
+use self::report::Report;
 use crate::arguments;
 use crate::contact::Contact;
 use crate::which_exchange::{Purpose, Role, data_flag};
@@ -36,22 +37,9 @@ pub fn load(args: &arguments::Load, signals: &Signals, out: &mut dyn Write) -> R
         !uses_sbe || args.key_type.as_deref() != Some("hmac"),
         "only Binance FIX has SBE, and it needs Ed25519 keys: remove --key-type"
     );
-    ensure!(args.rate.len() <= RATES_MAX, "--rate takes at most {RATES_MAX} rates");
-    warn_of_separator(&args.rate);
-    if let Some(file) = &args.report {
-        let is_html =
-            |ending: &OsStr| ["html", "htm"].iter().any(|html| ending.eq_ignore_ascii_case(html));
-        if !file.extension().is_none_or(is_html) {
-            warn!(
-                "the report is an HTML page, which a browser can print: write --report {}",
-                file.with_extension("html").display()
-            );
-        }
-        // Now, so that no measurement is lost to a wrong path.
-        let opened = std::fs::File::options().create(true).append(true).open(file);
-        opened
-            .with_context(|| format!("cannot write {}: choose another --report", file.display()))?;
-    }
+    let rates = rates_of(args);
+    ensure!(rates.len() <= RATES_MAX, "--rate takes at most {RATES_MAX} rates");
+    args.report.iter().try_for_each(ReportFile::check)?;
     let env = env_file(args)?;
     let venue = if args.tls { Venue::with_tls(&env) } else { Venue::of(&env) }?;
     let fix_address = is_fix.then(|| fix_address(&venue, args.tls)).transpose();
@@ -106,8 +94,8 @@ pub fn load(args: &arguments::Load, signals: &Signals, out: &mut dyn Write) -> R
     };
     let conditions = conditions::describe(&state, since.as_secs());
     writeln!(out, "{conditions}")?;
-    let has_passed = match args.rate[..] {
-        [rate] if args.report.is_none() => run_one(options, rate, signals, out),
+    let has_passed = match rates[..] {
+        [rate] if args.report.is_empty() => run_one(options, rate, signals, out),
         _ => run_sweep(args, &venue, &options, &conditions, signals, out),
     };
     for key in &keys {
@@ -117,13 +105,8 @@ pub fn load(args: &arguments::Load, signals: &Signals, out: &mut dyn Write) -> R
     has_passed
 }
 
-/// A comma separates rates, but `1,500` more likely means one.
-fn warn_of_separator(rates: &[u64]) {
-    if let [thousands @ 1..100, rest @ 100..1_000] = *rates {
-        warn!(
-            "--rate {thousands},{rest} means the two rates {thousands} and {rest}: for one, write --rate {thousands}{rest}"
-        );
-    }
+fn rates_of(args: &arguments::Load) -> Vec<u64> {
+    args.rate.iter().flat_map(|rates| &rates.0).copied().collect()
 }
 
 fn run_one(
@@ -151,20 +134,21 @@ fn run_sweep(
     signals: &Signals,
     out: &mut dyn Write,
 ) -> Result<bool> {
-    let runs = sweep::run_each(options, &args.rate, venue.has_our_clock()?, signals, out)?;
-    if let Some(file) = &args.report {
-        let method = format!(
-            "{conditions}. {} s at each rate, via {}, on {} connections and {} symbols.",
-            args.seconds,
-            args.via,
-            args.connections,
-            options.symbols.len()
-        );
-        std::fs::write(file, chart::page(&runs, &method))
-            .with_context(|| format!("cannot write {}", file.display()))?;
-        writeln!(out, "wrote {}", file.display())?;
+    let rates = rates_of(args);
+    let runs = sweep::run_each(options, &rates, venue.has_our_clock()?, signals, out)?;
+    let method = format!(
+        "{conditions}. {} s at each rate, via {}, on {} connections and {} symbols.",
+        args.seconds,
+        args.via,
+        args.connections,
+        options.symbols.len()
+    );
+    let report = Report { method, is_interrupted: runs.len() < rates.len(), runs };
+    for file in &args.report {
+        file.write(&report.text(file.format))?;
+        writeln!(out, "wrote {}", file.path.display())?;
     }
-    Ok(runs.len() == args.rate.len() && runs.iter().all(|run| problem_of(&run.report).is_none()))
+    Ok(report.is_passed())
 }
 
 /// Keeps the threads of this process off a core that the exchange has reserved on this machine.

@@ -8,12 +8,11 @@ use clap::{Args, ValueEnum};
 use cli_support::open::path_parser;
 use feed::shell::clock::now_ns;
 use feed::shell::net::NetOptions;
-use inspect::point_in_time::parse_time;
 use marketdata::Interval;
 use markets::fetch::{Dataset, FUNDING_RATE, MARK_KLINES, Period, download};
 use markets::time;
 use protocol::DAY_NS;
-use protocol::date::day_text;
+use protocol::date::{day_text, parse_day};
 use tracing::warn;
 
 /// 2017-01-01. Binance opened in that year.
@@ -57,11 +56,11 @@ pub struct Fetch {
 enum Kind {
     Klines,
     Trades,
-    #[value(name = "aggTrades", alias = "agg-trades")]
+    #[value(name = "aggTrades")]
     AggTrades,
-    #[value(name = "markPriceKlines", alias = "mark-price-klines")]
+    #[value(name = "markPriceKlines")]
     MarkPriceKlines,
-    #[value(name = "fundingRate", alias = "funding-rate")]
+    #[value(name = "fundingRate")]
     FundingRate,
 }
 
@@ -143,7 +142,7 @@ fn interval(text: &str) -> Result<Interval, String> {
 
 /// Parses a month, or any time within a day.
 fn days(text: &str) -> Result<Period, &'static str> {
-    let month = parse_time(&format!("{text}-01")).map(|it| Period::month_of(it.0 / DAY_NS));
+    let month = parse_day(&format!("{text}-01")).map(Period::month_of);
     let day = || time::parse(text).ok().map(|it| Period::day(it.0 / DAY_NS));
     month.or_else(day).ok_or("expected a day as in 2024-03-01, or a month as in 2024-03")
 }

@@ -52,9 +52,12 @@ pub struct Markets {
     pub funding_rate: Option<i64>,
     #[command(flatten)]
     pub read: ReadOptions,
-    /// Play the recording as stocks with these hours from Monday to Friday, as in Asia/Tokyo,09:00-11:30,12:30-15:30
+    /// Play the recording as stocks with these hours, as in Asia/Tokyo,09:00-11:30,12:30-15:30
     #[arg(long, value_name = "ZONE,OPEN-CLOSE,…", requires = "market", conflicts_with = "futures")]
     pub hours: Option<TradingHours>,
+    /// Whether a stock's weeks or months are dated by their first or their last day; default: as their dates show
+    #[arg(long, value_name = "first|last", requires = "market")]
+    pub dated_by: Option<recordings::DatedBy>,
     #[command(flatten)]
     pub prices: PriceFlags,
     #[command(flatten)]
@@ -95,7 +98,7 @@ impl Markets {
     pub(crate) fn check_file_flags(&self) -> Result<()> {
         ensure!(
             (!self.market.is_empty() && !self.is_generated())
-                || !(self.read.is_given() || self.hours.is_some()),
+                || !(self.read.is_given() || self.hours.is_some() || self.dated_by.is_some()),
             "--timezone and the other flags about files need a recording: add --market FILE"
         );
         ensure!(
@@ -106,7 +109,8 @@ impl Markets {
     }
 
     pub(crate) fn recording_options(&self, seed: u64, shape: BookShape) -> recordings::Options {
-        recordings::Options { seed, shape, is_futures: self.futures, ..self.read.to_options() }
+        let Markets { from, to, futures: is_futures, .. } = *self;
+        recordings::Options { seed, shape, is_futures, from, to, ..self.read.to_options() }
     }
 
     pub(crate) fn playback(&self) -> Playback {

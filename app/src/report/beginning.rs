@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use anyhow::{Context, Result};
+use anyhow::Result;
 use history::InitialState;
 use node::offline::Folder;
 use node::venue::VenueState;
@@ -10,7 +10,7 @@ use protocol::AccountId;
 use store::reader::Cursor;
 use store::segment::LogKind;
 
-use crate::snapshot_state::{OpenOrderSet, describe, no_snapshot_reaches, open_orders, snapshot};
+use crate::snapshot_state::{OpenOrderSet, describe, oldest_snapshot, open_orders};
 
 /// `None` if the log still has its first event.
 pub(super) fn find(data: &Path) -> Result<Option<InitialState>> {
@@ -18,11 +18,7 @@ pub(super) fn find(data: &Path) -> Result<Option<InitialState>> {
     let begins_at =
         store::segment::first_tail(folder.storage.as_ref(), &folder.data_dir.log, LogKind::Events)?
             .position;
-    if begins_at == 0 {
-        return Ok(None);
-    }
-    let found = snapshot(&folder, begins_at, begins_at)?;
-    let (facts, engine) = found.with_context(|| no_snapshot_reaches(begins_at))?;
+    let Some((facts, engine)) = oldest_snapshot(&folder, begins_at)? else { return Ok(None) };
     let state = VenueState::of(&engine);
     let free_of_exchange = |asset| (asset, engine.balance(AccountId::VENUE, asset).0);
     let OpenOrderSet { orders, lists } = open_orders(&engine);

@@ -2,7 +2,7 @@
 
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{RecvTimeoutError, SyncSender, sync_channel};
 use std::thread::JoinHandle;
 use std::time::Duration;
@@ -20,7 +20,8 @@ use protocol::synthetic::BookShape;
 use recordings::Recording;
 use sdk::Credentials;
 
-use super::demo_tls::Ed25519Key;
+use super::demo::demo_tls::Ed25519Key;
+use super::sources::clock_requests::ClockRequests;
 use super::threads::{joined, spawn};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
@@ -37,8 +38,7 @@ pub(crate) struct Handles {
     pub(crate) ed25519_key: Ed25519Key,
     pub(crate) readers: Readers,
     pub(crate) player: Arc<MirrorStatus>,
-    /// The number of requests of clients to move the clock.
-    pub(crate) clock_requests: Arc<AtomicU64>,
+    pub(crate) clock_requests: Arc<ClockRequests>,
     pub(crate) recording: Arc<Recording>,
     pub(crate) listings: Vec<Listing>,
     pub(crate) instruments: Vec<InstrumentDefinition>,

@@ -18,15 +18,15 @@ use node_link::NodeLink;
 use store::SnapshotFacts;
 use store::runtime::Watch;
 
-use super::gateway_thread::gateway_options;
-use super::host;
+use super::gateway::gateway_thread::gateway_options;
+use super::gateway::host;
 use super::run_state::RunState;
 use super::start::Startup;
-use super::view_snapshots::ViewSnapshots;
+use super::views::view_snapshots::ViewSnapshots;
 use crate::commands::threads;
 
 /// The running stages, and what the other components need to connect to them.
-pub(super) struct Pipeline {
+pub(crate) struct Pipeline {
     pub(super) run: RunState,
     pub(super) running: RunningNode,
     pub(super) standby_links: StandbyLinks,
@@ -113,7 +113,7 @@ impl Pipeline {
             let readers = self.readers.named("history");
             let host = Arc::clone(&self.host);
             let options = gateway_options(start);
-            Arc::new(ViewSnapshots::new(start.data(), readers, options, host, start.has_gateway))
+            Arc::new(ViewSnapshots::new(start, readers, options, host))
         };
         Arc::clone(self.view_snapshots.get_or_init(create))
     }

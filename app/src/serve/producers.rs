@@ -12,28 +12,31 @@ use node::Node;
 use node::venue::{self, VenueState};
 use node_link::NodeLink;
 use protocol::Command;
+use protocol::command::AccountName;
 
 use super::cluster::ViewLoader;
-use super::early::{EarlyViews, empty_models};
-use super::gateway_thread::{JoinedGateway, gateway_options};
-use super::mirroring::{JoinedMirrors, MirrorSlot};
-use super::pending_changes::{PendingChanges, count_changes};
+use super::cluster::pending_changes::{PendingChanges, count_changes};
+use super::cluster::standby::{self, UNJOINED_SLOT};
+use super::gateway::gateway_thread::{JoinedGateway, gateway_options};
+use super::gateway::port::{Port, during};
 use super::pipeline::Pipeline;
-use super::port::{Port, during};
 use super::run_state::Restart;
 use super::sources::Sources;
-use super::standby::{self, UNJOINED_SLOT};
+use super::sources::mirroring::{JoinedMirrors, MirrorSlot};
 use super::start::Startup;
+use super::start::power_failure;
 use super::supervisor::Supervisor;
+use super::views::early::{EarlyViews, empty_models};
 
 const GATEWAY_SLOT: u8 = 1;
 const CATCHING_UP: &str = "starting: it catches up with the other nodes";
 
 /// The slots of a node that does not run yet.
-pub(super) struct Producers {
+pub(crate) struct Producers {
     set_up: Slot,
     /// The commands that bring a single node's venue up to date with the configuration.
     set_up_commands: Vec<Command>,
+    simulated_accounts: Vec<AccountName>,
     gateway: Option<GatewaySlot>,
     mirrors: Option<MirrorSlot>,
 }
@@ -56,6 +59,7 @@ impl Producers {
         start: &Startup<'_>,
         node: &mut Node,
         set_up_commands: Vec<Command>,
+        simulated_accounts: Vec<AccountName>,
         early_views: Option<EarlyViews>,
     ) -> Result<Producers> {
         let readers = node.readers().named("gateway");
@@ -76,7 +80,8 @@ impl Producers {
         let gateway = gateway.map(|slot| GatewaySlot { slot, early_views });
         let sources = start.sources.as_ref().filter(|_| !is_standby);
         let mirrors = sources.map(|sources| MirrorSlot::to(node, start, sources, ring_bytes));
-        Ok(Producers { set_up, set_up_commands, gateway, mirrors: mirrors.transpose()? })
+        let mirrors = mirrors.transpose()?;
+        Ok(Producers { set_up, set_up_commands, simulated_accounts, gateway, mirrors })
     }
 
     /// Sets the venue up, accepts attached processes, and joins the mirrors and the gateway.
@@ -98,6 +103,11 @@ impl Producers {
                     &self.set_up_commands,
                     pause,
                 )?;
+                power_failure::begin_run(
+                    start,
+                    &pipeline.running.handle(),
+                    self.simulated_accounts,
+                );
                 (Some(Supervisor::open(start, &pipeline.runtime_folder, files)?), None)
             }
             None if pipeline.run.is_standby => {
@@ -152,7 +162,7 @@ impl GatewaySlot {
             })?;
             if let Some(mut slot) = unused {
                 slot.read_with(EventReader::from_position(readers, loader.reader.position())?);
-                let changes = count_changes(&start.missing(loader.state, sealer, true)?);
+                let changes = count_changes(&start.missing(loader.state, sealer)?);
                 pipeline.run.has_pending_changes.store(changes > 0, Ordering::Relaxed);
                 pending = Some(PendingChanges::new(
                     slot,

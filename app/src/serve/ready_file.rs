@@ -11,7 +11,7 @@ use cli_support::atomic_file::write_atomically;
 use config::Local;
 use gateway_core::Gateway;
 
-use super::certificate::ca_file;
+use super::gateway::certificate::ca_file;
 use crate::arguments;
 
 /// Removes the file, so that nobody who waits for it finds that of a process that has exited.

@@ -8,7 +8,7 @@ use parking_lot::Mutex;
 
 /// Each run begins with a new one.
 #[derive(Default)]
-pub(super) struct RunState {
+pub(crate) struct RunState {
     /// Known once the node has recovered.
     pub(super) is_standby: bool,
     /// Not empty if this run follows a promotion, and leaves the configuration out because it differs from the log.
@@ -24,7 +24,7 @@ pub(super) struct RunState {
 }
 
 /// Why another run follows.
-pub(super) enum Restart {
+pub(crate) enum Restart {
     /// This node's log ends before those of the others begin, so it needs the snapshot of one.
     LogGap(LogGap),
     /// The event log has to be regenerated.

@@ -16,24 +16,27 @@ use node::{RunningNode, StandbyLinks};
 use store::CursorKind;
 use tracing::{info, warn};
 
+use super::cluster::pending_changes::PendingChanges;
+use super::cluster::standby;
+use super::cluster::standby_configuration::ConfigurationWatch;
 use super::embedded::Handles;
-use super::gateway_thread::{GatewayThread, JoinedGateway};
-use super::itch_feed::{self, PreparedItch};
-use super::mirroring::MirrorRunner;
-use super::pending_changes::PendingChanges;
+use super::gateway::gateway_thread::{GatewayThread, JoinedGateway};
+use super::gateway::itch_feed::{self, PreparedItch};
+use super::gateway::port::Port;
+use super::gateway::{host, publishing};
 use super::pipeline::{Pipeline, may_go_on};
-use super::port::Port;
 use super::producers::JoinedProducers;
 use super::ready_file::{remove_ready_file, write_ready_file};
-use super::recovery::RecoveredNode;
 use super::run_state::{Restart, RunState};
 use super::snapshots::SnapshotSchedule;
 use super::sources::Sources;
-use super::standby_configuration::ConfigurationWatch;
+use super::sources::mirroring::MirrorRunner;
 use super::start::Startup;
+use super::start::recovery::RecoveredNode;
+use super::start::{cores, power_failure};
 use super::supervisor::Supervisor;
-use super::view_snapshots::{FrozenViews, ViewSnapshots};
-use super::{cluster, cores, demo, host, publishing, standby};
+use super::views::view_snapshots::{FrozenViews, ViewSnapshots};
+use super::{cluster, demo};
 use crate::logging::banner;
 use crate::report::backlog::BacklogWatch;
 use crate::report::serving::RunningReport;
@@ -170,7 +173,7 @@ impl Server {
         }
         standby::announce(start, &self.run);
         start.sources.iter().for_each(|it| it.announce(start.admin_token.get().is_some()));
-        self.client_gateway.iter().for_each(GatewayThread::announce_ccxt_recipe);
+        self.client_gateway.iter().for_each(GatewayThread::announce_clients);
         self.client_gateway.iter().for_each(GatewayThread::set_ready);
         write_ready_file(
             start.args,
@@ -319,6 +322,7 @@ impl Server {
         };
         let drained = node.drain();
         if drained.is_ok() {
+            power_failure::end_run(start.data());
             self.standby_links.finish();
         } else {
             drop(self.standby_links);

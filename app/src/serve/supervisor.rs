@@ -11,8 +11,8 @@ use status::SiteRole;
 use store::runtime::{ControlBlock, StatusWord, Watch};
 use tracing::{info, warn};
 
-use super::modes::MarketKind;
 use super::start::Startup;
+use super::start::modes::MarketKind;
 
 /// The interval between checks of the files. The orders of a dead producer may stay open this long.
 const CHECK_INTERVAL: Duration = Duration::from_millis(20);

@@ -11,6 +11,7 @@ use bot_runner::problems::{self, Problem};
 use clap::Args;
 use cli_support::Signals;
 use cli_support::text::one_line;
+use gateway_core::calendar::time_text;
 use serde_json::Value;
 
 use crate::arguments::Settings;
@@ -90,6 +91,7 @@ impl Requests {
             || !entry["code"].is_null()
             || entry["via"] == "fault"
             || entry["isSilent"] == true
+            || entry["isRejected"] == true
     }
 
     fn print(&self, entry: &Value, out: &mut dyn Write) -> Result<()> {
@@ -101,7 +103,7 @@ impl Requests {
         let is_shown =
             |param: &&str| self.full || !ROUTINE_PARAMS.iter().any(|name| param.starts_with(name));
         let params = Vec::from_iter(text("params").split(' ').filter(is_shown)).join(" ");
-        let kind = if ["stream", "fault"].contains(&text("via")) { text("via") } else { "" };
+        let kind = if ["stream", "fix", "fault"].contains(&text("via")) { text("via") } else { "" };
         let request = [kind, text("request"), &params].join(" ");
         let numbers = ["status", "code"].map(|field| &entry[field]);
         let numbers =
@@ -122,12 +124,6 @@ impl Requests {
 
 /// In UTC.
 fn time_of_day(unix_ms: u64) -> String {
-    let seconds = unix_ms / 1_000;
-    format!(
-        "{:02}:{:02}:{:02}.{:03}",
-        seconds / 3_600 % 24,
-        seconds / 60 % 60,
-        seconds % 60,
-        unix_ms % 1_000
-    )
+    let second_of_day = (unix_ms / 1_000 % 86_400) as u32;
+    format!("{}.{:03}", time_text(second_of_day), unix_ms % 1_000)
 }

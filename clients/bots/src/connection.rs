@@ -6,12 +6,10 @@ use std::time::Duration;
 use futures_util::{SinkExt, StreamExt};
 use sdk::{Credentials, Endpoint, Rejection, unix_ms};
 use tls::Stream;
-use tokio::sync::watch;
 use tokio::time::timeout;
 use tokio_tungstenite::tungstenite::{self, Message, Utf8Bytes};
 use tokio_tungstenite::{WebSocketStream, client_async};
 
-use sdk::API_PATH;
 use sdk::scan::response_head;
 
 /// The timeout for connecting, for writing, and for a response during setup.
@@ -44,11 +42,6 @@ impl From<tungstenite::Error> for ConnectionError {
     }
 }
 
-/// Returns once `stop` is true, or its sender is dropped.
-pub(crate) async fn stopped(stop: &mut watch::Receiver<bool>) {
-    let _ = stop.wait_for(|&is_stopped| is_stopped).await;
-}
-
 /// Connects and upgrades to WebSocket. The caller sets the timeout.
 pub async fn open_socket(
     endpoint: &Endpoint,
@@ -60,7 +53,7 @@ pub async fn open_socket(
         true => tls::client::connect(&endpoint.host, socket).await?,
         false => Stream::Plain(socket),
     };
-    Ok(client_async(endpoint.url(path), stream).await?.0)
+    Ok(client_async(endpoint.upgrade_request(path)?, stream).await?.0)
 }
 
 pub(crate) struct Connection {
@@ -69,11 +62,7 @@ pub(crate) struct Connection {
 }
 
 impl Connection {
-    pub(crate) async fn open(endpoint: &Endpoint) -> Result<Connection, ConnectionError> {
-        Connection::open_path(endpoint, API_PATH).await
-    }
-
-    pub(crate) async fn open_path(
+    pub(crate) async fn open(
         endpoint: &Endpoint,
         path: &str,
     ) -> Result<Connection, ConnectionError> {

@@ -9,12 +9,12 @@ use protocol::random::Random;
 use protocol::{Price, Quantity, Side};
 use sdk::{Credentials, Endpoint, Rest, unix_ms};
 use serde_json::{Value, json};
-use tokio::sync::watch;
 
+use super::back_off::BackOff;
 use super::market::BotSymbol;
-use super::options::{BACK_OFF_MAX, BACK_OFF_MIN, BotOptions};
+use super::options::BotOptions;
 use super::pace::{Pace, TAKER_SLOWDOWN};
-use crate::connection::{Connection, ConnectionError, stopped};
+use crate::connection::{Connection, ConnectionError};
 
 const API_PATH: &str = "/ws-fapi/v1?returnRateLimits=false";
 /// The time between two rounds at full speed.
@@ -61,35 +61,17 @@ struct Book<'a> {
     position: i128,
 }
 
-/// Runs one bot until `stop`, and reconnects to the next node whenever its connection is lost.
-pub(super) async fn run(
-    role: Role,
-    options: &BotOptions,
-    mut stop: watch::Receiver<bool>,
-    report: &impl Fn(&str),
-) {
+/// Runs one bot, and reconnects to the next node whenever its connection is lost.
+pub(super) async fn run(role: Role, options: &BotOptions, report: &impl Fn(&str)) {
     let mut bot = FuturesBot { role, options, random: Random::lane(options.seed, 3 + role as u64) };
     let nodes = options.ws.iter().filter(|_| !options.contracts.is_empty());
-    let (mut pause, mut is_reported) = (BACK_OFF_MIN, false);
+    let mut back_off = BackOff::default();
     for ws in nodes.cycle() {
         let Ok(endpoint) = Endpoint::parse(ws) else { return };
         let mut rounds = 0;
-        let attempt = async {
-            let Err(lost) = bot.trade(ws, &endpoint, &mut rounds).await;
-            if rounds > 0 {
-                (pause, is_reported) = (BACK_OFF_MIN, false);
-            }
-            if pause == BACK_OFF_MAX && !std::mem::replace(&mut is_reported, true) {
-                report(&format!("futures {}: {lost}; trying again", bot.name()));
-            }
-            tokio::time::sleep(pause).await;
-            pause = (pause * 2).min(BACK_OFF_MAX);
-        };
-        tokio::select! {
-            biased;
-            () = stopped(&mut stop) => return,
-            () = attempt => {}
-        }
+        let Err(lost) = bot.trade(ws, &endpoint, &mut rounds).await;
+        let report_failure = || report(&format!("futures {}: {lost}; trying again", bot.name()));
+        back_off.wait(rounds > 0, report_failure).await;
     }
 }
 
@@ -114,7 +96,7 @@ impl FuturesBot<'_> {
         endpoint: &Endpoint,
         rounds: &mut u64,
     ) -> Result<Infallible, ConnectionError> {
-        let mut connection = Connection::open_path(endpoint, API_PATH).await?;
+        let mut connection = Connection::open(endpoint, API_PATH).await?;
         connection.logon(self.credentials()).await?;
         let symbols = self.options.contracts.iter().filter(|it| it.is_usable());
         let mut books: Vec<Book<'_>> = symbols.map(Book::new).collect();
@@ -198,7 +180,7 @@ impl FuturesBot<'_> {
         let percent = self.random.between(50, 150) * (2 + band as u64).pow(2);
         let order = json!({
             "side": side.as_str(), "type": "LIMIT", "timeInForce": "GTC", "price": price.to_string(),
-            "quantity": share(symbol, price, percent).to_string(),
+            "quantity": symbol.share(price, percent).to_string(),
         });
         let placed = book.call(connection, "order.place", order).await?;
         quote.id = placed["orderId"].as_u64().unwrap_or_default();
@@ -240,7 +222,7 @@ impl FuturesBot<'_> {
         let limit = i128::from(book.symbol.order_quantity.0) * TAKER_POSITION_MAX;
         let buy_percent = (50 - 50 * book.position / limit).clamp(0, 100) as u64;
         let side = if self.random.chance(buy_percent, 100) { Side::Buy } else { Side::Sell };
-        let quantity = share(book.symbol, book.mark, self.random.between(10, 120));
+        let quantity = book.symbol.share(book.mark, self.random.between(10, 120));
         let order =
             json!({ "side": side.as_str(), "type": "MARKET", "quantity": quantity.to_string() });
         book.call(connection, "order.place", order).await.map(drop)
@@ -330,9 +312,4 @@ fn band_of(mark: Price, quote: &Quote) -> Option<usize> {
     };
     let ppm = u64::try_from(u128::from(distance) * MILLION / u128::from(mark.0.max(1))).ok()?;
     BANDS_PPM.windows(2).position(|band| (band[0]..band[1]).contains(&ppm))
-}
-
-/// A percentage of the usual quantity that passes the filters at this price.
-fn share(symbol: &BotSymbol, price: Price, percent: u64) -> Quantity {
-    symbol.fit(price, Quantity(symbol.order_quantity.0.saturating_mul(percent) / 100))
 }

@@ -4,6 +4,7 @@
 //! A bot's decisions depend only on its seed, the fair prices and the server's messages. The strategies ([`Trader`]) use no
 //! sockets or clocks. Each bot has its own connection and account.
 
+mod back_off;
 mod connection;
 mod deep;
 mod futures;
@@ -31,22 +32,17 @@ pub use market::BotSymbol;
 pub use options::{BotOptions, FairPrices, IsWatched, Rates, unwatched};
 pub use trading::Tally;
 
-use connection::stopped;
+use back_off::BackOff;
 use futures::Role;
 use maker::Maker;
 use noise::Noise;
-use options::{BACK_OFF_MAX, BACK_OFF_MIN};
 use pace::{Pace, TAKER_SLOWDOWN};
 use taker::Taker;
 use trader::Trader;
 use trading::Bot;
 
-/// The default number of the market maker's levels per side.
-pub const LEVELS: u64 = 15;
-
-/// The maximum number of the market maker's levels per side. Including the tail, it stays below the venue's
-/// usual limit of 200 open orders.
-pub const LEVELS_MAX: u64 = 80;
+/// The number of the market maker's levels per side.
+const LEVELS: u64 = 15;
 
 /// The maximum number of the market maker's deep orders per side.
 pub const DEEP_LEVELS_MAX: u64 = 12;
@@ -66,7 +62,7 @@ pub struct BotsReport {
 /// stay. They reconnect while the server is unreachable. `report` gets at most 100 lines.
 pub async fn run(
     options: BotOptions,
-    stop: watch::Receiver<bool>,
+    mut stop: watch::Receiver<bool>,
     report: impl Fn(&str),
 ) -> BotsReport {
     let lines = AtomicU32::new(0);
@@ -90,7 +86,7 @@ pub async fn run(
     let nodes = |first| endpoints.iter().cycle().skip(first % endpoints.len());
     let seed = |lane| protocol::random::Random::lane(options.seed, lane).number();
     let made: Vec<_> = symbols.iter().filter(|symbol| !symbol.is_mirror).cloned().collect();
-    let mut maker = Maker::new(&made, options.levels.min(LEVELS_MAX), seed(0));
+    let mut maker = Maker::new(&made, LEVELS, seed(0));
     maker.source = Some(options.fair_prices.clone());
     maker.deep_levels = options.deep_levels.min(DEEP_LEVELS_MAX);
     let rates = options.rates;
@@ -105,13 +101,20 @@ pub async fn run(
     maker.opened = options.opened.clone();
     noise.polls_touches = true;
     taker.polls_touches = true;
-    tokio::join!(
-        run_bot(&mut maker, nodes(0), stop.clone(), &report),
-        run_bot(&mut noise, nodes(1), stop.clone(), &report),
-        run_bot(&mut taker, nodes(2), stop.clone(), &report),
-        futures::run(Role::Maker, &options, stop.clone(), &report),
-        futures::run(Role::Taker, &options, stop, &report),
-    );
+    let trading = async {
+        tokio::join!(
+            run_bot(&mut maker, nodes(0), &report),
+            run_bot(&mut noise, nodes(1), &report),
+            run_bot(&mut taker, nodes(2), &report),
+            futures::run(Role::Maker, &options, &report),
+            futures::run(Role::Taker, &options, &report),
+        )
+    };
+    tokio::select! {
+        biased;
+        _ = stop.wait_for(|&is_stopped| is_stopped) => {}
+        _ = trading => {}
+    }
     BotsReport { maker: maker.tally, noise: noise.tally, taker: taker.tally }
 }
 
@@ -128,31 +131,13 @@ fn usable(symbols: &[BotSymbol], report: &impl Fn(&str)) -> Vec<BotSymbol> {
 async fn run_bot<'a, T: Trader>(
     bot: &mut Bot<T>,
     nodes: impl Iterator<Item = &'a Endpoint>,
-    mut stop: watch::Receiver<bool>,
     report: &impl Fn(&str),
 ) {
-    let mut pause = BACK_OFF_MIN;
-    // A failure is reported once, and only if it lasts. After a failover it would look like one of the user's bot.
-    let mut is_reported = false;
+    let mut back_off = BackOff::default();
     for endpoint in nodes {
         let connections = bot.tally.connections;
-        let lost = tokio::select! {
-            biased;
-            () = stopped(&mut stop) => return,
-            lost = bot.trade(endpoint) => lost,
-        };
-        if bot.tally.connections > connections {
-            (pause, is_reported) = (BACK_OFF_MIN, false);
-        }
-        if pause == BACK_OFF_MAX && !is_reported {
-            report(&format!("{}: {lost}; trying again", bot.name));
-            is_reported = true;
-        }
-        tokio::select! {
-            biased;
-            () = stopped(&mut stop) => return,
-            () = tokio::time::sleep(pause) => {}
-        }
-        pause = (pause * 2).min(BACK_OFF_MAX);
+        let Err(lost) = bot.trade(endpoint).await;
+        let report_failure = || report(&format!("{}: {lost}; trying again", bot.name));
+        back_off.wait(bot.tally.connections > connections, report_failure).await;
     }
 }

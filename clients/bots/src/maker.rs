@@ -246,25 +246,20 @@ impl Maker {
             true => OrderKind::Limit,
             false => OrderKind::LimitMaker,
         };
+        // Deeper levels have larger quantities.
+        let percent = self.random.between(50, 150).saturating_mul(4 + level) / 4;
         let new = NewOrder {
             instrument,
             side: ladder.side,
             kind,
             time_in_force: TimeInForce::Gtc,
             price,
-            quantity: symbol.fit(price, self.quantity(symbol, level)),
+            quantity: symbol.share(price, percent),
         };
         let is_good = ladder.level(price) == Some(level)
             && !state.crosses_own(instrument, ladder.side, price)
             && state.can_afford(&new);
         is_good.then_some(new)
-    }
-
-    /// Deeper levels have larger quantities.
-    fn quantity(&mut self, symbol: &BotSymbol, level: u64) -> Quantity {
-        let percent = self.random.between(50, 150).saturating_mul(4 + level) / 4;
-        let quantity = u128::from(symbol.order_quantity.0) * u128::from(percent) / 100;
-        Quantity(u64::try_from(quantity).unwrap_or(Quantity::MAX.0).min(Quantity::MAX.0))
     }
 
     /// Occasionally replaces or reduces an order that needs no change.

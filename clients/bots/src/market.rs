@@ -61,6 +61,12 @@ impl BotSymbol {
         self.down_to_tick(Price(moved))
     }
 
+    /// Returns a percentage of the usual quantity that passes the filters at this price.
+    pub(super) fn share(&self, price: Price, percent: u64) -> Quantity {
+        let wanted = u128::from(self.order_quantity.0) * u128::from(percent) / 100;
+        self.fit(price, Quantity(wanted.min(Quantity::MAX.0.into()) as u64))
+    }
+
     /// Rounds `wanted` down to the step size, but not below the minimum notional at `price`, nor above the
     /// largest quantity.
     pub(super) fn fit(&self, price: Price, wanted: Quantity) -> Quantity {

@@ -95,13 +95,8 @@ struct ExecutionReport {
 }
 
 #[derive(Deserialize)]
-struct AccountPosition {
-    #[serde(rename = "B")]
-    balances: Vec<AssetBalance>,
-}
-
-#[derive(Deserialize)]
-struct AccountStatus {
+struct AccountBalances {
+    #[serde(rename = "B", alias = "balances")]
     balances: Vec<AssetBalance>,
 }
 
@@ -124,13 +119,6 @@ struct BookTicker {
 }
 
 #[derive(Deserialize)]
-#[serde(untagged)]
-enum BookTickers {
-    Many(Vec<BookTicker>),
-    One(BookTicker),
-}
-
-#[derive(Deserialize)]
 struct Response<T> {
     result: T,
 }
@@ -145,7 +133,7 @@ pub(super) fn apply_event(state: &mut BotState, prefix: &str, event: &RawValue) 
             }
         }
         Ok("outboundAccountPosition") => {
-            if let Ok(position) = serde_json::from_str::<AccountPosition>(event.get()) {
+            if let Ok(position) = serde_json::from_str::<AccountBalances>(event.get()) {
                 set_balances(state, &position.balances);
             }
         }
@@ -169,7 +157,7 @@ pub(super) fn order_number(prefix: &str, client_order_id: &str) -> Option<u64> {
 
 /// Applies the response to `account.status` to the state.
 pub(super) fn apply_account(state: &mut BotState, response: &str) {
-    if let Ok(response) = serde_json::from_str::<Response<AccountStatus>>(response) {
+    if let Ok(response) = serde_json::from_str::<Response<AccountBalances>>(response) {
         set_balances(state, &response.result.balances);
     }
 }
@@ -182,13 +170,9 @@ fn set_balances(state: &mut BotState, balances: &[AssetBalance]) {
     }
 }
 
-/// Applies the response to `ticker.book` to the state.
+/// Applies the response to `ticker.book` to the state. A request with `symbols` always gets a list.
 pub(super) fn apply_touches(state: &mut BotState, result: &RawValue) {
-    let tickers = match serde_json::from_str(result.get()) {
-        Ok(BookTickers::Many(tickers)) => tickers,
-        Ok(BookTickers::One(ticker)) => vec![ticker],
-        Err(_) => return,
-    };
+    let Ok(tickers) = serde_json::from_str::<Vec<BookTicker>>(result.get()) else { return };
     for BookTicker { symbol, bid_price, ask_price } in &tickers {
         if let (Ok(bid), Ok(ask)) = (Price::parse(bid_price), Price::parse(ask_price)) {
             state.set_touch(symbol, bid, ask);

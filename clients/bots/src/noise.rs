@@ -1,6 +1,6 @@
 //! The noise trader: places and cancels small orders near the touch, and occasionally takes liquidity.
 
-use protocol::{OrderKind, Price, Quantity, Side, TimeInForce};
+use protocol::{OrderKind, Price, Side, TimeInForce};
 
 use super::market::BotSymbol;
 use super::state::{BotState, Intent, NewOrder, Phase, Touch};
@@ -46,15 +46,13 @@ impl Noise {
         let is_immediate = self.random.chance(IMMEDIATE_PERCENT, 100);
         let price = self.price(symbol, touch, side, is_immediate);
         let percent = self.random.between(10, 60);
-        let wanted =
-            Quantity((u128::from(symbol.order_quantity.0) * u128::from(percent) / 100) as u64);
         let new = NewOrder {
             instrument,
             side,
             kind: OrderKind::Limit,
             time_in_force: if is_immediate { TimeInForce::Ioc } else { TimeInForce::Gtc },
             price,
-            quantity: symbol.fit(price, wanted),
+            quantity: symbol.share(price, percent),
         };
         let is_good = !state.crosses_own(instrument, side, price) && state.can_afford(&new);
         is_good.then_some(Intent::Place(new))
@@ -79,8 +77,6 @@ impl Noise {
 }
 
 impl Trader for Noise {
-    fn tick(&mut self) {}
-
     fn decide(&mut self, state: &BotState) -> Option<Intent> {
         let instrument = self.random.below(state.symbols.len() as u64) as usize;
         if !state.is_due[instrument] {

@@ -3,16 +3,11 @@
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 use std::sync::mpsc::SyncSender;
-use std::time::Duration;
 
 use protocol::Price;
 use sdk::Credentials;
 
 use super::market::BotSymbol;
-
-/// Pauses between attempts to connect.
-pub(super) const BACK_OFF_MIN: Duration = Duration::from_millis(200);
-pub(super) const BACK_OFF_MAX: Duration = Duration::from_secs(5);
 
 /// The maximum requests per second of each bot, over all symbols.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -49,9 +44,7 @@ pub struct BotOptions {
     /// The slowdown factor in symbols that nobody watches; 1 is full speed. The caller may change it while the bots run.
     pub slowdown: Arc<AtomicU64>,
     pub is_watched: IsWatched,
-    /// Levels of the market maker per side, at most [`LEVELS_MAX`](super::LEVELS_MAX).
-    pub levels: u64,
-    /// Large orders of the market maker behind those levels, per side, at most
+    /// Large orders of the market maker behind its ladder, per side, at most
     /// [`DEEP_LEVELS_MAX`](super::DEEP_LEVELS_MAX). If there are any, it fills its books at once after connecting.
     pub deep_levels: u64,
     /// Receives a message whenever the maker of spot or of futures has connected and filled its books.

@@ -88,6 +88,7 @@ const DRIFT_PART: i128 = 4;
 /// An order is placed only if the free balance is at least this multiple of what it needs.
 const FUNDS_FACTOR: i128 = 2;
 
+#[derive(Default)]
 pub(super) struct BotState {
     pub(super) symbols: Vec<BotSymbol>,
     /// By number.
@@ -108,10 +109,7 @@ impl BotState {
             touches: vec![None; symbols.len()],
             is_due: vec![true; symbols.len()],
             symbols,
-            orders: BTreeMap::new(),
-            balances: BTreeMap::new(),
-            initial_inventory: BTreeMap::new(),
-            next_number: 0,
+            ..BotState::default()
         }
     }
 

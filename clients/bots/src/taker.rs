@@ -1,6 +1,6 @@
 //! The taker: small MARKET orders and LIMIT orders that cross, so that there are trades.
 
-use protocol::{OrderKind, Price, Quantity, Side, TimeInForce};
+use protocol::{OrderKind, Price, Side, TimeInForce};
 
 use super::state::{BotState, Intent, NewOrder};
 use super::trader::Trader;
@@ -26,8 +26,6 @@ impl Taker {
 }
 
 impl Trader for Taker {
-    fn tick(&mut self) {}
-
     fn decide(&mut self, state: &BotState) -> Option<Intent> {
         let instrument = self.random.below(state.symbols.len() as u64) as usize;
         if !state.is_due[instrument] {
@@ -43,14 +41,12 @@ impl Trader for Taker {
         let slippage = Price(symbol.gap().0.saturating_mul(SLIPPAGE_LEVELS));
         let price = symbol.away(side.opposite(), best, slippage);
         let percent = self.random.between(10, 120);
-        let wanted =
-            Quantity((u128::from(symbol.order_quantity.0) * u128::from(percent) / 100) as u64);
         let kind = match self.random.chance(MARKET_PERCENT, 100) {
             true => OrderKind::Market,
             false => OrderKind::Limit,
         };
         // The minimum notional applies at the price of the trade.
-        let quantity = symbol.fit(price.min(best), wanted);
+        let quantity = symbol.share(price.min(best), percent);
         let time_in_force = TimeInForce::Ioc;
         let new = NewOrder { instrument, side, kind, time_in_force, price, quantity };
         let is_good = state.own(instrument, side).count() < PENDING_MAX && state.can_afford(&new);

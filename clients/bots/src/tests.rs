@@ -278,7 +278,6 @@ fn options(ws: &str) -> BotOptions {
         rates: Rates { maker: 60, noise: 20, taker: 20 },
         slowdown: Arc::default(),
         is_watched: crate::unwatched(),
-        levels: LEVELS,
     }
 }
 
@@ -312,7 +311,7 @@ fn the_bots_log_on_clean_up_trade_and_stop() {
         [(&report.maker, rates.maker), (&report.noise, rates.noise), (&report.taker, rates.taker)]
     {
         assert_eq!(tally.connections, 1);
-        assert!(tally.rejected.is_empty() && tally.accepted > tally.requests / 2, "{report:?}");
+        assert!(tally.rejected == 0 && tally.accepted > tally.requests / 2, "{report:?}");
         // The first tick comes at once. A slow machine only raises this limit.
         assert!(tally.requests <= u64::from(rate) * (elapsed_ms + 100) / 1_000, "{report:?}");
     }

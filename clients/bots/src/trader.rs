@@ -5,7 +5,7 @@ use super::state::{BotState, Intent, NewOrder};
 /// A bot's trading strategy.
 pub(super) trait Trader {
     /// Advances the strategy's time by one tick.
-    fn tick(&mut self);
+    fn tick(&mut self) {}
 
     /// Returns the next action, if any. It is recorded in the state before the next call.
     fn decide(&mut self, state: &BotState) -> Option<Intent>;

@@ -2,11 +2,12 @@
 //! and events to the bot's state.
 
 use std::collections::BTreeMap;
+use std::convert::Infallible;
 use std::sync::mpsc::SyncSender;
 use std::time::Duration;
 
 use protocol::Quantity;
-use sdk::{Credentials, Endpoint, unix_ms};
+use sdk::{API_PATH, Credentials, Endpoint, unix_ms};
 use serde_json::{Value, json};
 use tokio::time::MissedTickBehavior;
 
@@ -42,9 +43,6 @@ const PAUSE_TICKS: u64 = TICKS_PER_SECOND;
 /// The longest pause after hitting a rate limit.
 const PAUSE_TICKS_MAX: u64 = 60 * TICKS_PER_SECOND;
 
-/// The maximum number of distinct error codes that are counted; further ones count as code 0.
-const CODES_MAX: usize = 64;
-
 /// The cost of one request in the allowance, which grows by `rate × TICK_MS` each tick.
 const REQUEST_COST: u64 = 1_000;
 
@@ -55,8 +53,7 @@ pub struct Tally {
     pub connections: u64,
     pub requests: u64,
     pub accepted: u64,
-    /// By error code.
-    pub rejected: BTreeMap<i64, u64>,
+    pub rejected: u64,
 }
 
 /// Error codes which mean that the order is not open: cancel rejected, order unknown.
@@ -78,7 +75,7 @@ enum SentRequest {
 
 /// The state of one connection.
 #[derive(Default)]
-struct ConnectionState {
+struct Session {
     /// By request id, with the tick in which it was sent.
     pending: BTreeMap<u64, (SentRequest, u64)>,
     tick: u64,
@@ -99,6 +96,7 @@ pub(super) struct Bot<T> {
     trader: T,
     credentials: Credentials,
     pub(super) state: BotState,
+    session: Session,
     /// Requests per second.
     rate: u64,
     pub(super) pace: Pace,
@@ -123,6 +121,7 @@ impl<T: Trader> Bot<T> {
             trader,
             credentials,
             state: BotState::new(symbols.to_vec()),
+            session: Session::default(),
             rate: u64::from(rate),
             pace: Pace::default(),
             polls_touches: false,
@@ -132,29 +131,22 @@ impl<T: Trader> Bot<T> {
     }
 
     /// Connects and trades until the connection is lost. May be dropped at any time.
-    pub(super) async fn trade(&mut self, endpoint: &Endpoint) -> ConnectionError {
-        match self.try_trade(endpoint).await {
-            Err(lost) => lost,
-            Ok(never) => match never {},
-        }
-    }
-
-    async fn try_trade(
+    pub(super) async fn trade(
         &mut self,
         endpoint: &Endpoint,
-    ) -> Result<std::convert::Infallible, ConnectionError> {
-        let mut connection = Connection::open(endpoint).await?;
+    ) -> Result<Infallible, ConnectionError> {
+        let mut connection = Connection::open(endpoint, API_PATH).await?;
         self.set_up(&mut connection).await?;
         self.tally.connections += 1;
-        let mut connection_state = ConnectionState::default();
-        self.open(&mut connection_state, &mut connection).await?;
+        self.session = Session::default();
+        self.open(&mut connection).await?;
         let mut ticks = tokio::time::interval(TICK);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
             tokio::select! {
                 biased;
-                message = connection.next_message() => self.handle_message(&mut connection_state, &message?)?,
-                _ = ticks.tick() => self.tick(&mut connection_state, &mut connection).await?,
+                message = connection.next_message() => self.handle_message(&message?)?,
+                _ = ticks.tick() => self.tick(&mut connection).await?,
             }
         }
     }
@@ -209,66 +201,56 @@ impl<T: Trader> Bot<T> {
     }
 
     /// Places the strategy's opening orders, and waits for their responses.
-    async fn open(
-        &mut self,
-        connection_state: &mut ConnectionState,
-        connection: &mut Connection,
-    ) -> Result<(), ConnectionError> {
+    async fn open(&mut self, connection: &mut Connection) -> Result<(), ConnectionError> {
         self.trader.tick();
         for _ in 0..OPENING_ORDERS_MAX {
             let Some(new) = self.trader.opening_order(&self.state) else { break };
-            self.send_intent(Intent::Place(new), connection_state, connection).await?;
+            self.send_intent(Intent::Place(new), connection).await?;
         }
         connection.flush().await?;
-        while !connection_state.pending.is_empty() {
+        while !self.session.pending.is_empty() {
             let next =
                 tokio::time::timeout(TICK * RESPONSE_TICKS_MAX as u32, connection.next_message());
             let message = next.await.map_err(|_| ConnectionError::Timeout)??;
-            self.handle_message(connection_state, &message)?;
+            self.handle_message(&message)?;
         }
         // Nobody may be waiting.
         let _ = self.opened.as_ref().map(|opened| opened.try_send(()));
         Ok(())
     }
 
-    async fn tick(
-        &mut self,
-        connection_state: &mut ConnectionState,
-        connection: &mut Connection,
-    ) -> Result<(), ConnectionError> {
-        connection_state.tick += 1;
-        connection_state.check_timeout()?;
+    async fn tick(&mut self, connection: &mut Connection) -> Result<(), ConnectionError> {
+        self.session.tick += 1;
+        self.session.check_timeout()?;
         self.trader.tick();
-        let tick = connection_state.tick;
+        let tick = self.session.tick;
         let BotState { symbols, is_due, .. } = &mut self.state;
         for (symbol, is_due) in symbols.iter().zip(is_due) {
             *is_due = self.trader.is_behind() || self.pace.is_due(tick, &symbol.symbol, false);
         }
         // The allowance is capped, so that a stall is not followed by a burst.
         let per_tick = self.rate * TICK_MS;
-        connection_state.allowance =
-            (connection_state.allowance + per_tick).min(per_tick.max(REQUEST_COST) * 2);
+        self.session.allowance =
+            (self.session.allowance + per_tick).min(per_tick.max(REQUEST_COST) * 2);
         if self.trader.is_behind() {
-            connection_state.allowance = PENDING_MAX as u64 * REQUEST_COST;
+            self.session.allowance = PENDING_MAX as u64 * REQUEST_COST;
         }
-        if connection_state.tick < connection_state.paused_until {
+        if self.session.tick < self.session.paused_until {
             return Ok(());
         }
-        if connection_state.filters_due.is_some_and(|due| due <= connection_state.tick) {
-            connection_state.filters_due = Some(connection_state.tick + FILTER_TICKS);
-            self.request(("exchangeInfo", SentRequest::Filters), connection_state, connection)
-                .await?;
+        if self.session.filters_due.is_some_and(|due| due <= self.session.tick) {
+            self.session.filters_due = Some(self.session.tick + FILTER_TICKS);
+            self.request("exchangeInfo", SentRequest::Filters, connection).await?;
         }
         let is_active = self.state.is_due.contains(&true);
-        if self.polls_touches && is_active && tick >= connection_state.touches_due {
-            connection_state.touches_due = tick + TOUCH_TICKS;
-            self.request(("ticker.book", SentRequest::Touches), connection_state, connection)
-                .await?;
+        if self.polls_touches && is_active && tick >= self.session.touches_due {
+            self.session.touches_due = tick + TOUCH_TICKS;
+            self.request("ticker.book", SentRequest::Touches, connection).await?;
         }
-        while connection_state.may_send() {
-            connection_state.allowance -= REQUEST_COST;
+        while self.session.may_send() {
+            self.session.allowance -= REQUEST_COST;
             let Some(intent) = self.trader.decide(&self.state) else { continue };
-            self.send_intent(intent, connection_state, connection).await?;
+            self.send_intent(intent, connection).await?;
         }
         connection.flush().await
     }
@@ -276,7 +258,6 @@ impl<T: Trader> Bot<T> {
     async fn send_intent(
         &mut self,
         intent: Intent,
-        connection_state: &mut ConnectionState,
         connection: &mut Connection,
     ) -> Result<(), ConnectionError> {
         let new_number = self.state.sent(&intent);
@@ -285,64 +266,57 @@ impl<T: Trader> Bot<T> {
         let id = connection.request(method, &parameters).await?;
         self.tally.requests += 1;
         let pending = SentRequest::Order { intent, new_number };
-        connection_state.pending.insert(id, (pending, connection_state.tick));
+        self.session.pending.insert(id, (pending, self.session.tick));
         Ok(())
     }
 
     /// Sends a query about all its symbols.
     async fn request(
         &mut self,
-        (method, subject): (&'static str, SentRequest),
-        connection_state: &mut ConnectionState,
+        method: &'static str,
+        subject: SentRequest,
         connection: &mut Connection,
     ) -> Result<(), ConnectionError> {
         let symbols: Vec<_> =
             self.state.symbols.iter().map(|symbol| symbol_json(&symbol.symbol)).collect();
         let parameters = format!("{{\"symbols\":[{}]}}", symbols.join(","));
         let id = connection.request(method, &parameters).await?;
-        connection_state.pending.insert(id, (subject, connection_state.tick));
+        self.session.pending.insert(id, (subject, self.session.tick));
         Ok(())
     }
 
-    fn handle_message(
-        &mut self,
-        connection_state: &mut ConnectionState,
-        message: &str,
-    ) -> Result<(), ConnectionError> {
+    fn handle_message(&mut self, message: &str) -> Result<(), ConnectionError> {
         let Ok(incoming) = serde_json::from_str::<Incoming<'_>>(message) else { return Ok(()) };
         if let Some(event) = incoming.event {
             message::apply_event(&mut self.state, &self.prefix, event);
             return Ok(());
         }
-        let pending = incoming.id.and_then(|id| connection_state.pending.remove(&id));
+        let pending = incoming.id.and_then(|id| self.session.pending.remove(&id));
         let status = incoming.status.unwrap_or_default();
         if status >= 500 {
             return Err(ConnectionError::UnknownOutcome { status });
         }
         if status != 200 {
-            self.count_rejection(connection_state, status, incoming.error.as_ref());
+            self.tally.rejected += 1;
+            self.session.rejected(status, incoming.error.as_ref());
         }
         match pending {
             Some((SentRequest::Order { intent, new_number }, _)) => {
                 if status == 200 {
                     self.tally.accepted += 1;
-                    connection_state.rejections_in_a_row = 0;
+                    self.session.rejections_in_a_row = 0;
                     self.accepted(&intent, new_number, &incoming);
                 } else {
                     self.rejected(&intent, new_number, incoming.error.as_ref());
                 }
             }
-            Some((SentRequest::Touches, _)) => {
-                if let Some(result) = incoming.result {
-                    message::apply_touches(&mut self.state, result);
-                }
+            Some((SentRequest::Touches, _)) if let Some(result) = incoming.result => {
+                message::apply_touches(&mut self.state, result);
             }
-            Some((SentRequest::Filters, _)) => {
-                if let Some(result) = incoming.result {
-                    message::apply_filters(&mut self.state, result);
-                }
+            Some((SentRequest::Filters, _)) if let Some(result) = incoming.result => {
+                message::apply_filters(&mut self.state, result);
             }
-            None => {}
+            _ => {}
         }
         Ok(())
     }
@@ -387,22 +361,6 @@ impl<T: Trader> Bot<T> {
             false => self.state.mark_open(number, None),
         }
     }
-
-    fn count_rejection(
-        &mut self,
-        connection_state: &mut ConnectionState,
-        status: u16,
-        error: Option<&ErrorBody>,
-    ) {
-        let rejected = &mut self.tally.rejected;
-        let code = error.map_or(0, |error| error.code);
-        let is_known = rejected.contains_key(&code) || rejected.len() < CODES_MAX;
-        *rejected.entry(if is_known { code } else { 0 }).or_default() += 1;
-        if code == CODE_FILTER {
-            connection_state.filters_due = Some(connection_state.tick);
-        }
-        connection_state.rejected(status, error);
-    }
 }
 
 /// It is no error if there is nothing to cancel.
@@ -430,7 +388,7 @@ fn means_not_open(error: &ErrorBody) -> bool {
         || cancel_code.is_some_and(|code| CODES_NOT_OPEN.contains(&code))
 }
 
-impl ConnectionState {
+impl Session {
     fn may_send(&self) -> bool {
         self.allowance >= REQUEST_COST && self.pending.len() < PENDING_MAX
     }
@@ -446,6 +404,9 @@ impl ConnectionState {
 
     /// Pauses until a rate limit has expired, or after too many other rejections.
     fn rejected(&mut self, status: u16, error: Option<&ErrorBody>) {
+        if error.is_some_and(|error| error.code == CODE_FILTER) {
+            self.filters_due = Some(self.tick);
+        }
         self.rejections_in_a_row += 1;
         let mut pause = 0;
         if self.rejections_in_a_row >= REJECTIONS_MAX {

@@ -4,6 +4,13 @@ use std::io;
 use std::time::Duration;
 
 use tls::client::BlockingStream;
+use tungstenite::client::IntoClientRequest;
+use tungstenite::handshake::client::Request;
+use tungstenite::http::{HeaderValue, header};
+
+/// By this name the exchange knows its own tools. It leaves their REST requests out of its request log, and counts their
+/// request weight apart from a bot's.
+pub(crate) const USER_AGENT: &str = concat!("outcry/", env!("CARGO_PKG_VERSION"));
 
 const DEFAULT_PORT: u16 = 80;
 const DEFAULT_TLS_PORT: u16 = 443;
@@ -56,8 +63,15 @@ impl Endpoint {
         format!("{}:{}", self.host, self.port)
     }
 
+    /// Returns the request that opens a WebSocket at a path that begins with `/`.
+    pub fn upgrade_request(&self, path: &str) -> tungstenite::Result<Request> {
+        let mut request = self.url(path).into_client_request()?;
+        request.headers_mut().insert(header::USER_AGENT, HeaderValue::from_static(USER_AGENT));
+        Ok(request)
+    }
+
     /// Returns the full URL of a path that begins with `/`.
-    pub fn url(&self, path: &str) -> String {
+    fn url(&self, path: &str) -> String {
         format!("{}://{}{path}", if self.is_tls { "wss" } else { "ws" }, self.address())
     }
 }

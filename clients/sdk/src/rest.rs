@@ -10,7 +10,7 @@ use ureq::http::{HeaderMap, Request};
 use ureq::{Agent, Error};
 
 use crate::credentials::{Credentials, unix_ms};
-use crate::endpoint::Endpoint;
+use crate::endpoint::{Endpoint, USER_AGENT};
 use crate::transport::agent;
 
 const RESPONSE_BYTES_MAX: u64 = 64 << 20;
@@ -96,9 +96,8 @@ impl Rest {
         if let Some(token) = &self.token {
             request = request.header("Authorization", format!("Bearer {token}"));
         }
-        // The exchange leaves such requests out of its list.
         if headers.iter().all(|(name, _)| !name.eq_ignore_ascii_case("User-Agent")) {
-            request = request.header("User-Agent", concat!("outcry/", env!("CARGO_PKG_VERSION")));
+            request = request.header("User-Agent", USER_AGENT);
         }
         let close = (!self.keeps_alive).then_some(&("Connection", "close"));
         for (name, value) in headers.iter().chain(close) {

@@ -78,7 +78,8 @@ impl Socket {
         let endpoint = Endpoint::parse(base)?;
         let stream = endpoint.connect(timeout).map_err(SocketError::Io)?;
         let config = WebSocketConfig::default().read_buffer_size(READ_BUFFER_BYTES);
-        let inner = match client_with_config(endpoint.url(path), stream, Some(config)) {
+        let inner = match client_with_config(endpoint.upgrade_request(path)?, stream, Some(config))
+        {
             Ok((inner, _)) => inner,
             Err(HandshakeError::Failure(error)) => return Err(error.into()),
             Err(HandshakeError::Interrupted(_)) => return Err(timed_out()),

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use protocol::{FeedEvent, MILLISECOND_NS, Records, SECOND_NS, Stamp};
 use store::reader::ReadFrom;
-use store::segment::{self, HeaderCheck};
+use store::segment;
 use store::{CursorKind, CursorsReader, Disk, Error, LogKind, Reader, Storage};
 
 /// The name of the log's folder in the data folder.
@@ -146,7 +146,7 @@ impl OpenLog {
         let mut numbers = segment::list(storage.as_ref(), directory, LogKind::Feed)?;
         while let Some(number) = numbers.pop() {
             let header = segment::open_header(storage.as_ref(), directory, LogKind::Feed, number)?;
-            let HeaderCheck::Good(header) = header else { continue };
+            let Ok(header) = header else { continue };
             if header.first_position >= limit {
                 continue;
             }

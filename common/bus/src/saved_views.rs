@@ -14,8 +14,8 @@ use crate::data_dir::NodeFile;
 use crate::fingerprint::{Fingerprint, LogMatch};
 use crate::{DataDir, EventReader, Readers};
 
-/// Schema ids of files with one to seven parts. Each part but the last has a length prefix.
-const SCHEMAS: [u64; 7] = [
+/// Schema ids of files with one to eight parts. Each part but the last has a length prefix.
+const SCHEMAS: [u64; 8] = [
     0x4d61_726b_6574,
     0x0056_6965_7773,
     0x0056_6965_7773_0003,
@@ -23,6 +23,7 @@ const SCHEMAS: [u64; 7] = [
     0x0056_6965_7773_0005,
     0x0056_6965_7773_0006,
     0x0056_6965_7773_0007,
+    0x0056_6965_7773_0008,
 ];
 /// Two, so that the previous file survives a crash while the newest one is being written.
 const FILES_KEPT: usize = 2;
@@ -45,31 +46,35 @@ pub struct ViewParts<'a> {
     /// Empty or missing unless there has been a FIX session.
     pub fix_sessions: Option<&'a [u8]>,
     history_files: Option<&'a [u8]>,
+    /// The figures of profit and loss. Empty or missing while the event log has the whole history.
+    pub performance: Option<&'a [u8]>,
 }
 
 impl<'a> ViewParts<'a> {
     pub fn of(file_schema: u64, bytes: &'a [u8]) -> ViewParts<'a> {
         let mut rest = Some(bytes);
-        let [market, accounts, order_counts, venue, order_books, fix_sessions, history_files] =
-            SCHEMAS.map(|schema| {
-                let bytes = rest.take()?;
-                if schema == file_schema {
-                    return Some(bytes);
-                }
-                let (length, bytes) = bytes.split_first_chunk()?;
-                let (part, behind) =
-                    bytes.split_at_checked(usize::try_from(u64::from_le_bytes(*length)).ok()?)?;
-                rest = Some(behind);
-                Some(part)
-            });
+        let mut schemas = SCHEMAS.into_iter();
+        let mut next = || {
+            let bytes = rest.take()?;
+            if schemas.next() == Some(file_schema) {
+                return Some(bytes);
+            }
+            let (length, bytes) = bytes.split_first_chunk()?;
+            let (part, behind) =
+                bytes.split_at_checked(usize::try_from(u64::from_le_bytes(*length)).ok()?)?;
+            rest = Some(behind);
+            Some(part)
+        };
+        // In the order of the file.
         ViewParts {
-            market,
-            accounts,
-            order_counts,
-            venue,
-            order_books,
-            fix_sessions,
-            history_files,
+            market: next(),
+            accounts: next(),
+            order_counts: next(),
+            venue: next(),
+            order_books: next(),
+            fix_sessions: next(),
+            history_files: next(),
+            performance: next(),
         }
     }
 
@@ -146,11 +151,12 @@ impl SavedViews {
         SCHEMAS.contains(&saved.facts.schema).then_some(saved)
     }
 
-    /// Saves the market, accounts, order counts, order-by-order books and FIX sessions as of the command in `facts`.
+    /// Saves the market, accounts, order counts, order-by-order books, FIX sessions and figures of profit and loss as of
+    /// the command in `facts`.
     pub fn write(
         data: &Path,
         facts: &SnapshotFacts,
-        [market, accounts, order_counts, order_books, fix_sessions]: [Vec<u8>; 5],
+        [market, accounts, order_counts, order_books, fix_sessions, performance]: [Vec<u8>; 6],
         venue: &[Event],
         history: Option<&UnsyncedFiles>,
     ) -> Result<()> {
@@ -158,8 +164,16 @@ impl SavedViews {
         venue.iter().for_each(|event| event.encode(&mut venue_bytes));
         let entries = history.map(|history| history.sync(facts)).transpose()?;
         let entries = FileEntry::encode_all(&entries.unwrap_or_default());
-        let parts =
-            [market, accounts, order_counts, venue_bytes, order_books, fix_sessions, entries];
+        let parts = [
+            market,
+            accounts,
+            order_counts,
+            venue_bytes,
+            order_books,
+            fix_sessions,
+            entries,
+            performance,
+        ];
         let last = parts.len() - 1;
         let lengths = parts.each_ref().map(|part| (part.len() as u64).to_le_bytes());
         let mut pieces: Vec<&[u8]> = Vec::new();
@@ -226,10 +240,20 @@ mod tests {
                 order_books,
                 fix_sessions,
                 history_files,
+                performance,
             } = ViewParts::of(schema, bytes);
             let expected = std::array::from_fn(|at| expected.get(at).map(|it| it.as_bytes()));
             assert_eq!(
-                [market, accounts, order_counts, venue, order_books, fix_sessions, history_files],
+                [
+                    market,
+                    accounts,
+                    order_counts,
+                    venue,
+                    order_books,
+                    fix_sessions,
+                    history_files,
+                    performance
+                ],
                 expected
             );
         };
@@ -243,5 +267,7 @@ mod tests {
         check(0x0056_6965_7773_0006, &counted("1m1a1c1v1of"), &["m", "a", "c", "v", "o", "f"]);
         let parts = ["m", "a", "c", "v", "o", "f", "h"];
         check(0x0056_6965_7773_0007, &counted("1m1a1c1v1o1fh"), &parts);
+        let parts = ["m", "a", "c", "v", "o", "f", "h", "p"];
+        check(0x0056_6965_7773_0008, &counted("1m1a1c1v1o1f1hp"), &parts);
     }
 }

@@ -1,32 +1,48 @@
-//! Escaping of untrusted text for output to a terminal.
+//! Escaping of text for terminals, so that text from files, recordings and users cannot move the cursor,
+//! change colours, reverse the writing direction or hide.
+//!
+//! Unprintable characters are written like `\u001b`, which JSON reads as the same character.
 
 use std::fmt;
+use std::io::{self, Write};
 
-use protocol::text::is_hidden;
+use protocol::text::write_escaped;
 
-/// Displays text safely: terminal control characters and characters that change the text direction are
-/// written as `\u{…}`.
+/// Displays text on one line: newlines and tabs are escaped too.
 #[derive(Debug, Clone, Copy)]
 pub struct Escaped<'a>(pub &'a str);
 
-impl Escaped<'_> {
-    /// Whether the text needs no escaping.
-    pub fn is_plain(self) -> bool {
-        !self.0.contains(is_hidden)
+impl fmt::Display for Escaped<'_> {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write_escaped(self.0, &[], out)
     }
 }
 
-impl fmt::Display for Escaped<'_> {
-    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let mut rest = self.0;
-        while let Some(at) = rest.find(is_hidden) {
-            let (plain, behind) = rest.split_at(at);
-            out.write_str(plain)?;
-            let mut characters = behind.chars();
-            characters.next().map_or(Ok(()), |it| write!(out, "{}", it.escape_unicode()))?;
-            rest = characters.as_str();
+/// Escapes text for a terminal. Newlines and tabs are kept.
+pub fn escaped(text: &str) -> String {
+    let mut shown = String::with_capacity(text.len());
+    // Writing to a `String` cannot fail.
+    let _ = write_escaped(text, &['\n', '\t'], &mut shown);
+    shown
+}
+
+/// A writer that escapes its output as [`escaped`] does.
+///
+/// Each write must end at a character boundary, as those of `write!` and `serde_json` do.
+pub struct EscapingWriter<W>(pub W);
+
+impl<W: Write> Write for EscapingWriter<W> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        let is_plain = |byte: &u8| matches!(byte, b' '..=b'~' | b'\n' | b'\t');
+        match bytes.iter().all(is_plain) {
+            true => self.0.write_all(bytes)?,
+            false => self.0.write_all(escaped(&String::from_utf8_lossy(bytes)).as_bytes())?,
         }
-        out.write_str(rest)
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.0.flush()
     }
 }
 
@@ -35,16 +51,22 @@ mod tests {
     use super::*;
 
     #[test]
-    fn control_characters_are_escaped() {
+    fn what_moves_or_hides_is_escaped_and_the_rest_stays() {
         #[track_caller]
         fn check(text: &str, expected: &str) {
-            assert_eq!(Escaped(text).to_string(), expected);
-            assert_eq!(Escaped(text).is_plain(), text == expected);
+            assert_eq!(escaped(text), expected);
+            let mut screen = EscapingWriter(Vec::new());
+            io::Write::write_all(&mut screen, text.as_bytes()).unwrap();
+            assert_eq!(screen.0, expected.as_bytes());
         }
-        check("币安人生USDT é, 1 + 1", "币安人生USDT é, 1 + 1");
-        check("\x1b[2Ja\r\nb\u{9b}1m", "\\u{1b}[2Ja\\u{d}\\u{a}b\\u{9b}1m");
-        check("a\u{202e}b", "a\\u{202e}b");
-        check("BTC\u{ad}USDT\u{e0041}", "BTC\\u{ad}USDT\\u{e0041}");
-        check("", "");
+        check("größe 1\t2\n日本\n", "größe 1\t2\n日本\n");
+        check("\x1b[31mred\r\x07", "\\u001b[31mred\\u000d\\u0007");
+        check("a\u{202e}b\u{200b}c\u{9b}d", "a\\u202eb\\u200bc\\u009bd");
+        check("\u{e0041}", "\\udb40\\udc41");
+    }
+
+    #[test]
+    fn a_name_stays_on_its_line() {
+        assert_eq!(Escaped("币安 é\x1b[2J\r\n").to_string(), "币安 é\\u001b[2J\\u000d\\u000a");
     }
 }

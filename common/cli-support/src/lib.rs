@@ -2,7 +2,6 @@
 //! progress output and signals.
 
 pub mod atomic_file;
-pub mod escape;
 pub mod escaped;
 pub mod log_queue;
 pub mod open;

@@ -1,14 +1,18 @@
-//! The files to which `certify` and the drills write their reports.
+//! The files to which commands write their reports.
 
+use std::fs::File;
+use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
-use std::str::FromStr;
 
 use anyhow::{Context, Result, ensure};
+use clap::builder::{TypedValueParser, ValueParser, ValueParserFactory};
 
-/// A report file, whose extension selects the format.
+use crate::open::path_parser;
+
+/// The value of `--report`. Its extension selects the format.
 #[derive(Debug, Clone)]
 pub struct ReportFile {
-    path: PathBuf,
+    pub path: PathBuf,
     pub format: ReportFormat,
 }
 
@@ -19,30 +23,46 @@ pub enum ReportFormat {
     Junit,
 }
 
-impl FromStr for ReportFile {
-    type Err = &'static str;
+impl ValueParserFactory for ReportFile {
+    type Parser = ValueParser;
 
-    fn from_str(path: &str) -> Result<ReportFile, &'static str> {
-        let path = PathBuf::from(path);
-        let format = match path.extension().and_then(|it| it.to_str()) {
-            Some("html") => ReportFormat::Html,
-            Some("json") => ReportFormat::Json,
-            Some("xml") => ReportFormat::Junit,
-            _ => return Err("a report is .html, .json or .xml"),
-        };
-        Ok(ReportFile { path, format })
+    fn value_parser() -> ValueParser {
+        ValueParser::new(path_parser().try_map(ReportFile::of_path))
     }
 }
 
 impl ReportFile {
+    fn of_path(path: PathBuf) -> Result<ReportFile, String> {
+        let extension = path.extension().unwrap_or_default().to_ascii_lowercase();
+        let format = match extension.to_str() {
+            Some("html" | "htm") => ReportFormat::Html,
+            Some("json") => ReportFormat::Json,
+            Some("xml") => ReportFormat::Junit,
+            _ => {
+                return Err(format!(
+                    "a report is .html, .json or .xml: write --report {}",
+                    path.with_extension("html").display()
+                ));
+            }
+        };
+        Ok(ReportFile { path, format })
+    }
+
     /// Fails now if the file cannot be written after a long run.
     pub fn check(&self) -> Result<()> {
         check_writable(&self.path)
     }
 
     pub fn write(&self, text: &str) -> Result<()> {
-        let path = &self.path;
-        std::fs::write(path, text).with_context(|| format!("cannot write {}", path.display()))
+        self.write_with(|out| out.write_all(text.as_bytes()))
+    }
+
+    pub fn write_with(&self, write: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> Result<()> {
+        let written = File::create(&self.path).map(BufWriter::new).and_then(|mut file| {
+            write(&mut file)?;
+            file.flush()
+        });
+        written.with_context(|| format!("cannot write {}", self.path.display()))
     }
 }
 

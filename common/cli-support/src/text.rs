@@ -3,7 +3,9 @@
 use std::ffi::OsStr;
 
 pub use protocol::number::decimal;
-use protocol::text::write_escaped;
+use user_input::spelling::typos;
+
+use crate::escaped::Escaped;
 
 /// `1 order`, `2 orders`.
 pub fn count(number: usize, noun: &str) -> String {
@@ -13,9 +15,7 @@ pub fn count(number: usize, noun: &str) -> String {
 /// At most `length` characters on one line, with control characters escaped.
 pub fn one_line(text: &str, length: usize) -> String {
     let end = text.char_indices().nth(length).map_or(text.len(), |(at, _)| at);
-    let mut line = String::new();
-    // Writing to a string cannot fail.
-    let _ = write_escaped(&text[..end], &[], &mut line);
+    let line = Escaped(&text[..end]).to_string();
     if end < text.len() { line + "…" } else { line }
 }
 
@@ -73,10 +73,8 @@ pub fn choices<'a>(given: &str, known: impl Iterator<Item = &'a str>) -> String 
     const CHOICES_MAX: usize = 5;
     let given = given.to_lowercase();
     let mut known = Vec::from_iter(known);
-    known.sort_by_cached_key(|name| {
-        let name = name.to_lowercase();
-        (!name.starts_with(&given), strsim::damerau_levenshtein(&given, &name))
-    });
+    known
+        .sort_by_cached_key(|name| (!name.to_lowercase().starts_with(&given), typos(&given, name)));
     match known.len() {
         0 => "there is none".to_owned(),
         1..=CHOICES_MAX => format!("take one of {}", known.join(", ")),

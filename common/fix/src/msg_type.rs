@@ -38,6 +38,43 @@ pub const ORDER_CANCEL_REQUEST_AND_NEW_ORDER_SINGLE: &str = "XCN";
 pub const LIMIT_QUERY: &str = "XLQ";
 pub const LIMIT_RESPONSE: &str = "XLR";
 
+/// The name of a type that is a request, a response or a rejection.
+pub fn name(msg_type: &str) -> Option<&'static str> {
+    Some(match msg_type {
+        RESEND_REQUEST => "ResendRequest",
+        REJECT => "Reject",
+        LOGOUT => "Logout",
+        EXECUTION_REPORT => "ExecutionReport",
+        ORDER_CANCEL_REJECT => "OrderCancelReject",
+        LOGON => "Logon",
+        NEW_ORDER_SINGLE => "NewOrderSingle",
+        NEW_ORDER_LIST => "NewOrderList",
+        ORDER_CANCEL_REQUEST => "OrderCancelRequest",
+        ORDER_CANCEL_REPLACE_REQUEST => "OrderCancelReplaceRequest",
+        ORDER_STATUS_REQUEST => "OrderStatusRequest",
+        LIST_STATUS => "ListStatus",
+        MARKET_DATA_REQUEST => "MarketDataRequest",
+        MARKET_DATA_SNAPSHOT => "MarketDataSnapshot",
+        MARKET_DATA_REQUEST_REJECT => "MarketDataRequestReject",
+        BUSINESS_MESSAGE_REJECT => "BusinessMessageReject",
+        ORDER_MASS_CANCEL_REQUEST => "OrderMassCancelRequest",
+        ORDER_MASS_CANCEL_REPORT => "OrderMassCancelReport",
+        SECURITY_LIST_REQUEST => "SecurityListRequest",
+        SECURITY_LIST => "SecurityList",
+        SECURITY_STATUS_REQUEST => "SecurityStatusRequest",
+        SECURITY_STATUS => "SecurityStatus",
+        TRADING_SESSION_STATUS_REQUEST => "TradingSessionStatusRequest",
+        TRADING_SESSION_STATUS => "TradingSessionStatus",
+        ORDER_MASS_STATUS_REQUEST => "OrderMassStatusRequest",
+        ORDER_AMEND_KEEP_PRIORITY_REQUEST => "OrderAmendKeepPriorityRequest",
+        ORDER_AMEND_REJECT => "OrderAmendReject",
+        ORDER_CANCEL_REQUEST_AND_NEW_ORDER_SINGLE => "OrderCancelRequestAndNewOrderSingle",
+        LIMIT_QUERY => "LimitQuery",
+        LIMIT_RESPONSE => "LimitResponse",
+        _ => return None,
+    })
+}
+
 /// Whether messages of this type only keep the session going. They are never resent.
 pub fn is_gap_filled(msg_type: &str) -> bool {
     matches!(msg_type, HEARTBEAT | TEST_REQUEST | RESEND_REQUEST | SEQUENCE_RESET | LOGOUT | LOGON)

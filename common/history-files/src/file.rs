@@ -71,7 +71,7 @@ impl FileEntry {
 
     pub fn encode_all(entries: &[FileEntry]) -> Vec<u8> {
         let mut bytes = vec![0; entries.len() * FileEntry::LENGTH];
-        for (entry, out) in entries.iter().zip(bytes.chunks_exact_mut(FileEntry::LENGTH)) {
+        for (entry, out) in entries.iter().zip(bytes.as_chunks_mut::<{ FileEntry::LENGTH }>().0) {
             entry.put(out);
         }
         bytes
@@ -92,7 +92,12 @@ impl FileEntry {
     }
 
     pub fn decode_all(bytes: &[u8]) -> Vec<FileEntry> {
-        bytes.chunks_exact(FileEntry::LENGTH).filter_map(FileEntry::get).collect()
+        bytes
+            .as_chunks::<{ FileEntry::LENGTH }>()
+            .0
+            .iter()
+            .filter_map(|entry| FileEntry::get(entry))
+            .collect()
     }
 }
 

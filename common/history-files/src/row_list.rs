@@ -152,9 +152,9 @@ impl<T: Row> RowList<T> {
         Some(first_index(block)..first_index(block + 1))
     }
 
-    /// Evicts this many of the oldest rows.
-    pub fn evict(&mut self, count: usize) {
-        self.blocks.evicted_below = self.blocks.start() + count.min(self.len()) as u64;
+    /// Evicts all but this many rows.
+    pub fn keep_newest(&mut self, count: usize) {
+        self.blocks.evicted_below = self.blocks.end - count.min(self.len()) as u64;
         self.blocks.drop_evicted();
     }
 

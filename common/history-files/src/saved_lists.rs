@@ -10,6 +10,7 @@
 //! list that never had a row is a single `u64::MAX`. Format 3 has no checksums and no lost blocks.
 
 use protocol::saved::LoadError;
+use store::Fields;
 
 use crate::blocks::{Block, Blocks, StoredBlock};
 use crate::saved_files::SavedFiles;
@@ -88,44 +89,44 @@ pub struct SavedLists<'a> {
 
 impl<'a> SavedLists<'a> {
     pub fn parse(bytes: &'a [u8]) -> Result<SavedLists<'a>, LoadError> {
-        let mut rest = bytes;
-        let format = take_u32(&mut rest);
+        let mut fields = Fields::new(bytes);
+        let format = fields.u32();
         let has_checksums = format == Some(FORMAT);
         if !has_checksums && format != Some(FORMAT_WITHOUT_CHECKSUMS) {
             return Ok(SavedLists { lists: None, has_checksums, records: bytes });
         }
-        let lists = take_u64(&mut rest).and_then(|length| rest.split_off(..length as usize));
+        let lists = fields.u64().and_then(|length| fields.bytes(length as usize));
         Ok(SavedLists {
             lists: Some(lists.ok_or(LoadError::Incomplete)?),
             has_checksums,
-            records: rest,
+            records: fields.rest(),
         })
     }
 
     /// Fills the lists, which keep their limits. If a file is not among `files`, a list loses the rows in it and all
     /// older ones. A damaged block costs only its own rows.
     pub fn load(&self, lists: Vec<&mut Blocks>, files: &SavedFiles) -> Result<(), LoadError> {
-        let Some(mut rest) = self.lists else { return Ok(()) };
+        let Some(mut fields) = self.lists.map(Fields::new) else { return Ok(()) };
         for list in lists {
-            load_list(list, &mut rest, files, self.has_checksums).ok_or(LoadError::Incomplete)?;
+            load_list(list, &mut fields, files, self.has_checksums).ok_or(LoadError::Incomplete)?;
         }
-        if rest.is_empty() { Ok(()) } else { Err(LoadError::Incomplete) }
+        if fields.rest().is_empty() { Ok(()) } else { Err(LoadError::Incomplete) }
     }
 }
 
 fn load_list(
     list: &mut Blocks,
-    rest: &mut &[u8],
+    fields: &mut Fields<'_>,
     files: &SavedFiles,
     has_checksums: bool,
 ) -> Option<()> {
     *list = Blocks::new(list.row_bytes, list.rows_max as usize);
-    let first_block = take_u64(rest)?;
+    let first_block = fields.u64()?;
     if first_block == UNUSED_LIST {
         return Some(());
     }
-    let start = take_u64(rest)?;
-    let end = take_u64(rest)?;
+    let start = fields.u64()?;
+    let end = fields.u64()?;
     let per_block = list.rows_per_block();
     if first_block > start / per_block || start > end || end > ROWS_MAX {
         return None;
@@ -136,7 +137,7 @@ fn load_list(
     let start = list.start();
     for number in first_block..=end / per_block {
         let rows = per_block.min(end - number * per_block);
-        let block = take_block(rest, rows as usize * list.row_bytes, files, has_checksums)?;
+        let block = take_block(fields, rows as usize * list.row_bytes, files, has_checksums)?;
         // Before all other rows, a lost block leaves no hole.
         match block.filter(|block| !matches!(block, Block::Lost { .. }) || !list.full.is_empty()) {
             Some(block) if rows == per_block => list.full.push_back(block),
@@ -158,18 +159,18 @@ fn load_list(
 
 /// The inner result is `None` if the block's file is lost.
 fn take_block(
-    rest: &mut &[u8],
+    fields: &mut Fields<'_>,
     length: usize,
     files: &SavedFiles,
     has_checksum: bool,
 ) -> Option<Option<Block>> {
-    let number = match take_u64(rest)? {
-        INLINE => return Some(Some(Block::Heap(rest.split_off(..length)?.to_vec()))),
-        LOST => return Some(Some(Block::Lost { checksum: take_u32(rest)? })),
+    let number = match fields.u64()? {
+        INLINE => return Some(Some(Block::Heap(fields.bytes(length)?.to_vec()))),
+        LOST => return Some(Some(Block::Lost { checksum: fields.u32()? })),
         number => number,
     };
-    let offset = take_u32(rest)?;
-    let checksum = if has_checksum { Some(take_u32(rest)?) } else { None };
+    let offset = fields.u32()?;
+    let checksum = if has_checksum { Some(fields.u32()?) } else { None };
     let length = length as u32;
     let Some(file) = files.with_bytes(number, u64::from(offset) + u64::from(length)) else {
         return Some(None);
@@ -186,12 +187,4 @@ fn take_block(
         }
         Some(checksum) => Some(Block::Lost { checksum }),
     })
-}
-
-fn take_u32(rest: &mut &[u8]) -> Option<u32> {
-    Some(u32::from_le_bytes(rest.split_off(..4)?.try_into().ok()?))
-}
-
-fn take_u64(rest: &mut &[u8]) -> Option<u64> {
-    Some(u64::from_le_bytes(rest.split_off(..8)?.try_into().ok()?))
 }

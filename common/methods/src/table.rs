@@ -85,7 +85,7 @@ methods! {
     AllOrderLists: OrderQuery, name "allOrderLists", spot GET "/api/v3/allOrderList";
     AlgoOrderStatus: OrderQuery, name "algoOrder.status", futures GET "/fapi/v1/algoOrder";
     OpenAlgoOrders: OrderQuery, name "openAlgoOrders.status", futures GET "/fapi/v1/openAlgoOrders";
-    AllAlgoOrders: OrderQuery, futures GET "/fapi/v1/allAlgoOrders";
+    AllAlgoOrders: OrderQuery, name "allAlgoOrders", futures GET "/fapi/v1/allAlgoOrders";
 
     // Other queries of an account. Version 2 of a method of futures responds like version 3 of REST.
     AccountStatus: AccountQuery, name "account.status", spot GET "/api/v3/account", futures GET "/fapi/v2/account";

@@ -4,6 +4,7 @@
 use std::ffi::{CStr, CString, OsStr};
 use std::io::{Read, Write};
 use std::net::UdpSocket;
+use std::ops::Range;
 use std::os::fd::{AsFd, AsRawFd, BorrowedFd, OwnedFd};
 use std::os::linux::net::SocketAddrExt;
 use std::os::unix::ffi::OsStrExt;
@@ -26,7 +27,7 @@ const NAMESPACE_SETTINGS: [(&str, &str, &str); 3] = [
     ("kernel.apparmor_restrict_unprivileged_userns", "1", "0"),
 ];
 
-fn check(result: impl Into<i64>) -> io::Result<()> {
+pub(crate) fn check(result: impl Into<i64>) -> io::Result<()> {
     if result.into() < 0 { Err(io::Error::last_os_error()) } else { Ok(()) }
 }
 
@@ -231,17 +232,23 @@ pub(crate) fn is_abstract_bound(name: &str) -> bool {
 
 /// Begins to write the changed pages among the first `length` bytes. It leaves their errors to the file's next sync.
 pub(crate) fn start_writeback(file: BorrowedFd<'_>, length: u64) -> io::Result<()> {
-    sync_file_range(file, length, libc::SYNC_FILE_RANGE_WRITE)
+    sync_file_range(file, 0..length, libc::SYNC_FILE_RANGE_WRITE)
 }
 
 /// Writes the changed pages among the first `length` bytes, and waits for them.
 pub(crate) fn finish_writeback(file: BorrowedFd<'_>, length: u64) -> io::Result<()> {
-    sync_file_range(file, length, libc::SYNC_FILE_RANGE_WRITE | libc::SYNC_FILE_RANGE_WAIT_AFTER)
+    sync_file_range(file, 0..length, libc::SYNC_FILE_RANGE_WRITE | libc::SYNC_FILE_RANGE_WAIT_AFTER)
 }
 
-fn sync_file_range(file: BorrowedFd<'_>, length: u64, flags: libc::c_uint) -> io::Result<()> {
+pub(crate) fn sync_file_range(
+    file: BorrowedFd<'_>,
+    bytes: Range<u64>,
+    flags: libc::c_uint,
+) -> io::Result<()> {
+    let start = bytes.start.cast_signed();
+    let length = (bytes.end - bytes.start).cast_signed();
     // SAFETY: it takes no pointer.
-    check(unsafe { libc::sync_file_range(file.as_raw_fd(), 0, length.cast_signed(), flags) })
+    check(unsafe { libc::sync_file_range(file.as_raw_fd(), start, length, flags) })
 }
 
 /// The sleeps of this thread end on time. The kernel would otherwise add up to 50 µs to each.

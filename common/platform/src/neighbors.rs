@@ -1,8 +1,10 @@
-//! The Unix sockets and network namespaces of other processes. Without Linux's `/proc` nothing is found.
+//! The Unix sockets, open files and network namespaces of other processes. Without Linux's `/proc` nothing is found.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
+
+use rustix::process::getpgrp;
 
 /// A running process.
 pub struct Neighbor {
@@ -33,6 +35,14 @@ pub fn own_socket_paths() -> BTreeSet<PathBuf> {
     table.lines().filter_map(inode_and_path).map(|(_, path)| path.into()).collect()
 }
 
+/// Returns paths that lead to the open files of this process's group. A shell gives each pipeline its own.
+pub fn open_files_of_own_group() -> Vec<PathBuf> {
+    let is_member = |process: &Neighbor| process.group() == Some(getpgrp().as_raw_pid());
+    let folders =
+        all().filter(is_member).flat_map(|process| fs::read_dir(process.folder().join("fd")));
+    folders.flatten().flatten().map(|entry| entry.path()).collect()
+}
+
 fn network_namespace_at(process: &Path) -> io::Result<String> {
     Ok(fs::read_link(process.join("ns/net"))?.to_string_lossy().into_owned())
 }
@@ -40,6 +50,13 @@ fn network_namespace_at(process: &Path) -> io::Result<String> {
 impl Neighbor {
     fn folder(&self) -> PathBuf {
         PathBuf::from(format!("/proc/{}", self.id))
+    }
+
+    /// A kernel thread has the group 0, which `rustix::process::getpgid` cannot return.
+    fn group(&self) -> Option<i32> {
+        let status = fs::read_to_string(self.folder().join("stat")).ok()?;
+        let (_, after_name) = status.rsplit_once(')')?;
+        after_name.split_whitespace().nth(2)?.parse().ok()
     }
 
     /// Returns `None` if it has ended, or belongs to another user.
@@ -93,6 +110,7 @@ mod tests {
         let listener = UnixListener::bind(&path).unwrap();
         let own = all().find(|process| process.id == std::process::id()).unwrap();
         assert_eq!(own.network_namespace(), own_network_namespace().ok());
+        assert_eq!(own.group(), Some(getpgrp().as_raw_pid()));
         assert!(own.socket_paths().contains(&path));
         drop(listener);
         assert!(!own.socket_paths().contains(&path));

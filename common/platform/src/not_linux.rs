@@ -8,7 +8,7 @@ use std::path::Path;
 use std::sync::atomic::AtomicU32;
 use std::time::Duration;
 
-fn unsupported<T>() -> io::Result<T> {
+pub(crate) fn unsupported<T>() -> io::Result<T> {
     Err(io::Error::new(io::ErrorKind::Unsupported, "that needs Linux"))
 }
 

@@ -1,7 +1,9 @@
 //! This process and its threads: program, priority and resource usage.
 #![allow(unsafe_code)]
 
-use std::path::{Path, PathBuf};
+pub mod tcp;
+
+use std::path::PathBuf;
 use std::time::Duration;
 use std::{env, fs};
 
@@ -34,13 +36,6 @@ pub fn start_time(pid: u32) -> Option<u64> {
     // Of the remaining fields, counted from the fourth, the start time is the 22nd.
     let start: u64 = fields.nth(18)?.parse().ok()?;
     (state != "Z" && state != "X").then_some(start)
-}
-
-/// Whether `/proc` shows a process that has mapped a file in this folder.
-pub fn is_mapped_by_any(folder: &Path) -> bool {
-    let processes = fs::read_dir("/proc").into_iter().flatten().flatten();
-    let mut maps = processes.flat_map(|process| fs::read(process.path().join("maps")));
-    maps.any(|it| String::from_utf8_lossy(&it).contains(&*folder.to_string_lossy()))
 }
 
 /// Lowers the priority of a background thread, so that threads that serve clients win a shared core. POSIX has only one

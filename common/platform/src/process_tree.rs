@@ -158,21 +158,32 @@ impl ProcessTree {
             return false;
         }
         self.processes.iter_mut().for_each(|(id, process)| process.cpu_time = cpu_time_of(*id));
-        if self.has_packets() {
-            return false;
-        }
-        if let Some(working) = (0..self.threads.len()).find(|at| !self.sleeps(*at)) {
-            self.threads.get_mut(..=working).into_iter().for_each(|it| it.rotate_right(1));
+        if self.has_packets() || !self.known_threads_sleep() {
             return false;
         }
         let last_id = self.load.as_ref().and_then(last_id);
         let is_complete = last_id.is_some() && last_id == self.scanned_to;
-        let is_asleep = (is_complete || !self.scan())
-            && self.processes.iter().all(|(id, process)| process.cpu_time == cpu_time_of(*id));
+        // A short process may end before the scan finds it. It has then woken its parent, which may still wait for a
+        // core, so the threads are read again.
+        if !is_complete && (self.scan() || self.has_packets() || !self.known_threads_sleep()) {
+            return false;
+        }
+        let is_asleep =
+            self.processes.iter().all(|(id, process)| process.cpu_time == cpu_time_of(*id));
         if is_asleep {
             self.scanned_to = last_id;
         }
         is_asleep
+    }
+
+    fn known_threads_sleep(&mut self) -> bool {
+        let Some(working) = (0..self.threads.len()).find(|at| !self.sleeps(*at)) else {
+            return true;
+        };
+        if let Some(threads) = self.threads.get_mut(..=working) {
+            threads.rotate_right(1);
+        }
+        false
     }
 
     /// Of the processes that are still alive.
@@ -364,4 +375,29 @@ pub fn name_of(thread: i32) -> String {
 fn ids_in(folder: &str) -> BTreeSet<i32> {
     let entries = fs::read_dir(folder).into_iter().flatten().flatten();
     entries.filter_map(|it| it.file_name().to_str()?.parse().ok()).collect()
+}
+
+#[cfg(all(test, target_os = "linux"))]
+mod tests {
+    use std::process::{Command, Stdio};
+
+    use super::*;
+
+    #[test]
+    fn a_parent_of_short_processes_is_not_asleep_before_the_last_has_ended() {
+        let folder = tempfile::tempdir().unwrap();
+        let script = format!("{} : > done; read line", "/bin/true;".repeat(100));
+        let mut command = Command::new("sh");
+        command.args(["-c", &script]).current_dir(&folder).stdin(Stdio::piped());
+        let mut shell = command.spawn().unwrap();
+        let mut tree = ProcessTree::empty().unwrap();
+        tree.add_root(shell.id());
+
+        while !tree.is_asleep() {
+            std::thread::yield_now();
+        }
+        let is_done = folder.path().join("done").exists();
+        shell.wait().unwrap();
+        assert!(is_done, "the shell still had work");
+    }
 }

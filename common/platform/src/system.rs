@@ -7,6 +7,8 @@ use std::sync::LazyLock;
 use std::{env, io};
 
 const VARIABLE: &str = "OUTCRY_PLATFORM";
+/// The number of reboots that a drill has simulated for this process. Each one changes its [`boot_id`].
+pub const REBOOTS_VARIABLE: &str = "OUTCRY_SIMULATED_REBOOTS";
 
 /// Whether this process does without the calls and files of Linux.
 #[inline]
@@ -73,7 +75,9 @@ pub fn now_ns() -> u64 {
 pub fn boot_id() -> u128 {
     let digits =
         String::from_iter(boot_name().unwrap_or_default().chars().filter(char::is_ascii_hexdigit));
-    u128::from_str_radix(&digits, 16).unwrap_or(0)
+    let Ok(id) = u128::from_str_radix(&digits, 16) else { return 0 };
+    let reboots = env::var(REBOOTS_VARIABLE).ok().and_then(|count| count.parse().ok());
+    id.wrapping_add(reboots.unwrap_or(0))
 }
 
 /// To test the portable paths without `/proc`, the second of the boot serves as its name. Setting the clock changes it.

@@ -15,6 +15,8 @@ use crate::{cores, is_portable, linux};
 
 /// No page of the page cache is larger. So a complete step shares none with the next write, which would wait for its lock.
 pub const STEP_BYTES: u64 = 2 << 20;
+/// For a steady flow beside syncs that responses wait for. Each of those also waits for the step before it.
+pub const SMALL_STEP_BYTES: u64 = 256 << 10;
 /// Requests that wait for the thread. Further ones are dropped, and the file's next request makes up for them.
 const QUEUE_LENGTH_MAX: usize = 16;
 

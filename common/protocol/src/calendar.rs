@@ -110,18 +110,6 @@ record! { 0x0268, length 1965,
     }
 }
 
-impl SetTradingCalendar {
-    /// The command of older rules that sets the same calendar, if there is one.
-    pub fn for_older_rules(&self) -> Option<SetCalendar> {
-        let SetTradingCalendar { envelope, symbol, calendar, .. } = *self;
-        calendar.is_weekly_in_utc().then_some(SetCalendar {
-            envelope,
-            symbol,
-            entries: calendar.entries,
-        })
-    }
-}
-
 /// A change of status, at a time of the local clock.
 #[derive(Debug, Clone, Copy)]
 struct LocalChange {
@@ -214,6 +202,15 @@ impl TradingCalendar {
     /// Whether the market opens and closes, as that of a stock does.
     pub fn has_sessions(&self) -> bool {
         self.has_status(InstrumentStatus::Trading) && self.has_status(InstrumentStatus::Closed)
+    }
+
+    /// Whether an entry has another date in UTC than locally, at any time of the year.
+    pub fn spans_midnight_in_utc(&self) -> bool {
+        self.used_offsets().iter().any(|offset| {
+            self.used_entries().iter().any(|entry| {
+                !(0..DAY_S.cast_signed()).contains(&(i64::from(entry.second) - offset.seconds()))
+            })
+        })
     }
 
     /// Whether one of its entries sets this status.

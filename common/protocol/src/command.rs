@@ -27,6 +27,9 @@ pub const KEY_MATERIAL_LENGTH_MAX: usize = 640;
 /// Commission rates are in units of 10^-8; this maximum is a rate of 1, or 100 percent.
 pub const COMMISSION_RATE_MAX: u32 = crate::number::SCALE as u32;
 
+/// As both rates of an account or an instrument, it removes them, so that the more general rates apply.
+pub const COMMISSION_RATE_NONE: u32 = u32::MAX;
+
 /// Account permissions: bits of [`DefineAccount::permissions`].
 pub mod account_permission {
     pub const TRADE: u8 = 1 << 0;
@@ -231,7 +234,7 @@ record! { 0x0114, length 95,
 }
 
 record! { 0x0115, length 72,
-    /// Sets commission rates, in units of 10^-8.
+    /// Sets commission rates, in units of 10^-8, or removes them with [`COMMISSION_RATE_NONE`].
     pub struct SetFees {
         pub envelope: Envelope,
         pub scope: FeeScope,
@@ -564,6 +567,15 @@ record! { 0x012d, length 38,
     }
 }
 
+record! { 0x010a, length 38,
+    /// Makes all ids skip ahead, because a power failure may have taken commands whose events were seen.
+    pub struct SkipAllIds {
+        pub envelope: Envelope,
+        /// The time up to which the log has all commands of users; `NEVER` if it can lack only a simulated market's.
+        pub complete_until: Stamp,
+    }
+}
+
 record! { 0x0144, length 47,
     /// Defines an asset that no instrument has, so that accounts can hold it.
     pub struct DefineAsset {
@@ -697,6 +709,7 @@ record_sum! {
         SetLendingTerms,
         RecallShares,
         SetLoan,
+        SkipAllIds,
     }
 }
 
@@ -739,7 +752,7 @@ envelope_accessors! {
     PlayTrades SkipTradeIds ModifyOrder UpdateFixSession DefineContract SetContractPrices
     SettleFunding SetLeverage SetMarginType SetPositionMode MoveMargin MoveFunds NewContractOrder
     ModifyContractOrder NewAlgoOrder CancelAlgoOrder CancelAllAlgoOrders SetCountdown SetPosition
-    DeleveragePosition RestorePosition SkipOrderIds SetPriceModel DefineAsset SetSourcePosition
+    DeleveragePosition RestorePosition SkipOrderIds SkipAllIds SetPriceModel DefineAsset SetSourcePosition
     Fence Promote SetTradingCalendar SetCommissionAsset EndTradingDay SetPhase LiftHalt
     CancelProtectedOrders SetLastClose SetMarginRates SetLendingTerms RecallShares SetLoan;
     ContractOrderWithOptions AlgoOrderWithOptions ModificationWithOptions RestoreOrder
@@ -751,6 +764,10 @@ impl Command {
     /// Whether the command comes from a gateway's ring and so is numbered within the gateway's incarnation.
     /// The other commands are internal or start an incarnation.
     pub const fn is_numbered(&self) -> bool {
+        // A single node sends it with its set-up, and a cluster's leader like a tick.
+        if let Command::SkipAllIds(skip) = self {
+            return skip.envelope.origin.node != Envelope::INTERNAL.origin.node;
+        }
         !matches!(
             self,
             Command::Genesis(_)

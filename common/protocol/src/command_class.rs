@@ -1,4 +1,4 @@
-//! The classification of commands. Each match names every command, so a new one cannot be forgotten.
+//! The classification of commands. The table names every command, so a new one cannot be forgotten.
 
 use crate::command::{Command, MassCancel};
 use crate::{AccountId, InstrumentId, MassCancelCause};
@@ -17,46 +17,57 @@ enum Class {
 impl Command {
     /// Does the command place, change or cancel an order?
     pub const fn is_order(&self) -> bool {
-        matches!(self.class(), Class::Place | Class::Cancel)
+        matches!(self.classify().0, Class::Place | Class::Cancel)
     }
 
     /// Whether it is accepted when a ring or the disk is nearly full.
     pub const fn may_use_reserve(&self) -> bool {
-        matches!(self.class(), Class::Cancel | Class::Control)
+        matches!(self.classify().0, Class::Cancel | Class::Control)
     }
 
-    const fn class(&self) -> Class {
+    /// The account whose API key must have authorized the command; `NONE` for those of operators.
+    pub const fn authorized_by(&self) -> AccountId {
+        self.classify().1
+    }
+
+    /// The class, and the account that must have authorized the command. It is inlined, so that each caller
+    /// computes only the half that it needs.
+    #[inline(always)]
+    const fn classify(&self) -> (Class, AccountId) {
+        use Class::{Account, Cancel, Control, Place};
         match self {
-            Command::NewOrder(_)
-            | Command::NewOrderWithTerms(_)
-            | Command::NewOrderList(_)
-            | Command::CancelReplace(_)
-            | Command::ReplaceOrder(_)
-            | Command::ModifyOrder(_)
-            | Command::ModifyOrderWithDetails(_)
-            | Command::NewContractOrder(_)
-            | Command::ModifyContractOrder(_)
-            | Command::NewAlgoOrder(_)
-            | Command::ContractOrderWithOptions(_)
-            | Command::AlgoOrderWithOptions(_)
-            | Command::ModificationWithOptions(_)
-            | Command::NewOrderWithDetails(_)
-            | Command::CancelReplaceWithDetails(_)
-            | Command::RestoreOrder(_) => Class::Place,
-            Command::CancelOrder(_)
-            | Command::CancelNamedOrder(_)
-            | Command::CancelAllOrders(_)
-            | Command::CancelOrderList(_)
-            | Command::MassCancel(_)
-            | Command::CancelProtectedOrders(_)
-            | Command::AmendOrder(_)
-            | Command::CancelAlgoOrder(_)
-            | Command::CancelAllAlgoOrders(_) => Class::Cancel,
-            Command::SetLeverage(_)
-            | Command::SetMarginType(_)
-            | Command::SetPositionMode(_)
-            | Command::MoveMargin(_)
-            | Command::MoveFunds(_) => Class::Account,
+            Command::NewOrder(command) => (Place, command.request.account),
+            Command::NewOrderWithTerms(command) => (Place, command.request.account),
+            Command::NewOrderList(command) => (Place, command.account),
+            Command::CancelReplace(command) => (Place, command.request.account),
+            Command::ModifyOrder(command) => (Place, command.account),
+            Command::ModifyOrderWithDetails(command) => (Place, command.plain.account),
+            Command::NewContractOrder(command) => (Place, command.request.account),
+            Command::ModifyContractOrder(command) => (Place, command.account),
+            Command::NewAlgoOrder(command) => (Place, command.request.account),
+            Command::ContractOrderWithOptions(command) => (Place, command.plain.request.account),
+            Command::AlgoOrderWithOptions(command) => (Place, command.plain.request.account),
+            Command::ModificationWithOptions(command) => (Place, command.plain.account),
+            Command::NewOrderWithDetails(command) => (Place, command.plain.request.account),
+            Command::CancelReplaceWithDetails(command) => (Place, command.plain.request.account),
+            Command::ReplaceOrder(_) | Command::RestoreOrder(_) => (Place, AccountId::NONE),
+            Command::CancelOrder(command) => (Cancel, command.account),
+            Command::CancelNamedOrder(command) => (Cancel, command.account),
+            Command::CancelAllOrders(command) => (Cancel, command.account),
+            Command::CancelOrderList(command) => (Cancel, command.account),
+            Command::AmendOrder(command) => (Cancel, command.account),
+            Command::CancelAlgoOrder(command) => (Cancel, command.account),
+            Command::CancelAllAlgoOrders(command) => (Cancel, command.account),
+            Command::MassCancel(MassCancel { account, cause: MassCancelCause::Client, .. }) => {
+                (Cancel, *account)
+            }
+            Command::MassCancel(_) | Command::CancelProtectedOrders(_) => (Cancel, AccountId::NONE),
+            Command::SetLeverage(command) => (Account, command.account),
+            Command::SetMarginType(command) => (Account, command.account),
+            Command::SetPositionMode(command) => (Account, command.account),
+            Command::MoveMargin(command) => (Account, command.account),
+            Command::MoveFunds(command) => (Account, command.account),
+            Command::SetCountdown(command) => (Control, command.account),
             Command::Genesis(_)
             | Command::SetRules(_)
             | Command::Tick(_)
@@ -107,13 +118,13 @@ impl Command {
             | Command::DefineContract(_)
             | Command::SetContractPrices(_)
             | Command::SettleFunding(_)
-            | Command::SetCountdown(_)
             | Command::SetPosition(_)
             | Command::DeleveragePosition(_)
             | Command::RestorePosition(_)
             | Command::SetPriceModel(_)
             | Command::DefineAsset(_)
-            | Command::SkipOrderIds(_) => Class::Control,
+            | Command::SkipAllIds(_)
+            | Command::SkipOrderIds(_) => (Control, AccountId::NONE),
         }
     }
 
@@ -131,102 +142,6 @@ impl Command {
             Command::NewOrderWithDetails(command) => Some(command.plain.request.instrument),
             Command::CancelReplaceWithDetails(command) => Some(command.plain.request.instrument),
             _ => None,
-        }
-    }
-
-    /// The account whose API key must have authorized the command; `NONE` for those of operators.
-    pub const fn authorized_by(&self) -> AccountId {
-        match self {
-            Command::NewOrder(command) => command.request.account,
-            Command::NewOrderWithTerms(command) => command.request.account,
-            Command::CancelReplace(command) => command.request.account,
-            Command::NewOrderList(command) => command.account,
-            Command::NewOrderWithDetails(command) => command.plain.request.account,
-            Command::CancelReplaceWithDetails(command) => command.plain.request.account,
-            Command::CancelOrder(command) => command.account,
-            Command::CancelNamedOrder(command) => command.account,
-            Command::CancelAllOrders(command) => command.account,
-            Command::CancelOrderList(command) => command.account,
-            Command::AmendOrder(command) => command.account,
-            Command::ModifyOrder(command) => command.account,
-            Command::ModifyOrderWithDetails(command) => command.plain.account,
-            Command::NewContractOrder(command) => command.request.account,
-            Command::NewAlgoOrder(command) => command.request.account,
-            Command::ModifyContractOrder(command) => command.account,
-            Command::ContractOrderWithOptions(command) => command.plain.request.account,
-            Command::AlgoOrderWithOptions(command) => command.plain.request.account,
-            Command::ModificationWithOptions(command) => command.plain.account,
-            Command::CancelAlgoOrder(command) => command.account,
-            Command::CancelAllAlgoOrders(command) => command.account,
-            Command::SetCountdown(command) => command.account,
-            Command::SetLeverage(command) => command.account,
-            Command::SetMarginType(command) => command.account,
-            Command::SetPositionMode(command) => command.account,
-            Command::MoveMargin(command) => command.account,
-            Command::MoveFunds(command) => command.account,
-            Command::MassCancel(MassCancel { account, cause: MassCancelCause::Client, .. }) => {
-                *account
-            }
-            Command::Genesis(_)
-            | Command::SetRules(_)
-            | Command::Tick(_)
-            | Command::GatewayJoined(_)
-            | Command::DefineInstrument(_)
-            | Command::SetInstrumentStatus(_)
-            | Command::DefineAccount(_)
-            | Command::AddKey(_)
-            | Command::RemoveKey(_)
-            | Command::SetFees(_)
-            | Command::SetRateLimit(_)
-            | Command::SetVenueLimits(_)
-            | Command::Transfer(_)
-            | Command::ReplaceOrder(_)
-            | Command::SetRiskLimits(_)
-            | Command::SetKillSwitch(_)
-            | Command::SetTradingRules(_)
-            | Command::SetCalendar(_)
-            | Command::SetTradingCalendar(_)
-            | Command::SetCommissionAsset(_)
-            | Command::SetTradingDays(_)
-            | Command::EndTradingDay(_)
-            | Command::SetPhase(_)
-            | Command::LiftHalt(_)
-            | Command::SetLastClose(_)
-            | Command::SetMarginRates(_)
-            | Command::SetLendingTerms(_)
-            | Command::RecallShares(_)
-            | Command::SetLoan(_)
-            | Command::MassCancel(_)
-            | Command::CancelProtectedOrders(_)
-            | Command::SetIdempotencyWindow(_)
-            | Command::SetMirror(_)
-            | Command::UpdateMirror(_)
-            | Command::WithdrawMirror(_)
-            | Command::MoveClock(_)
-            | Command::RecordConfiguration(_)
-            | Command::AcknowledgeKeys(_)
-            | Command::SkipCommand(_)
-            | Command::SkippedCommand(_)
-            | Command::SetBnbBurn(_)
-            | Command::DelistInstrument(_)
-            | Command::SetSyntheticHistory(_)
-            | Command::PlayTrades(_)
-            | Command::SkipTradeIds(_)
-            | Command::SetSourcePosition(_)
-            | Command::Fence(_)
-            | Command::Promote(_)
-            | Command::UpdateFixSession(_)
-            | Command::TimedFixLogon(_)
-            | Command::DefineContract(_)
-            | Command::SetContractPrices(_)
-            | Command::SettleFunding(_)
-            | Command::SetPosition(_)
-            | Command::DeleveragePosition(_)
-            | Command::RestorePosition(_)
-            | Command::SetPriceModel(_)
-            | Command::DefineAsset(_)
-            | Command::SkipOrderIds(_)
-            | Command::RestoreOrder(_) => AccountId::NONE,
         }
     }
 }

@@ -3,9 +3,6 @@
 //! Each promotion begins an epoch with a random id. A log begins in epoch 0.
 
 use alloc::vec::Vec;
-use core::fmt;
-
-use rkyv::{Archive, Deserialize, Serialize};
 
 use crate::envelope::Envelope;
 use crate::ids::{Sequence, Stamp};
@@ -71,14 +68,24 @@ impl Promote {
     pub const fn id_gap(&self) -> u64 {
         match self.cause {
             PromotionCause::Switchover => 0,
-            PromotionCause::Forced | PromotionCause::Recovery => {
-                (1_000 + self.epoch % 1_000) * 1_000_000_000
-            }
+            PromotionCause::Forced | PromotionCause::Recovery => id_gap_in(self.epoch),
         }
     }
 }
 
-/// The promotions of a log, oldest first, and its fence.
+impl Promoted {
+    /// Whether the log may lack commands of users that were acknowledged before.
+    pub fn may_lack_orders(&self) -> bool {
+        self.id_gap > 0 && self.complete_until != Stamp::NEVER
+    }
+}
+
+/// How far the ids skip ahead when this epoch begins, or within it.
+pub const fn id_gap_in(epoch: u64) -> u64 {
+    (1_000 + epoch % 1_000) * 1_000_000_000
+}
+
+/// The promotions of a log, oldest first, and its fence. A skip of all ids counts as a promotion to the same epoch.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Epochs {
     pub promotions: Vec<Promoted>,
@@ -89,6 +96,20 @@ impl Epochs {
     #[inline]
     pub fn current(&self) -> u64 {
         self.promotions.last().map_or(0, |promoted| promoted.epoch)
+    }
+
+    /// The promotions that have begun an epoch.
+    pub fn beginnings(&self) -> impl DoubleEndedIterator<Item = Promoted> {
+        let epochs = self.promotions.chunk_by(|earlier, later| earlier.epoch == later.epoch);
+        epochs.map(|of_epoch| of_epoch[0]).filter(|first| first.epoch != 0)
+    }
+
+    /// The command of the newest promotion, if that has only skipped ids.
+    #[inline]
+    pub fn last_skip(&self) -> Option<Sequence> {
+        let (last, earlier) = self.promotions.split_last()?;
+        let epoch_before = earlier.last().map_or(0, |promoted| promoted.epoch);
+        (last.epoch == epoch_before).then_some(last.sequence)
     }
 
     pub fn contains(&self, epoch: u64) -> bool {

@@ -153,6 +153,13 @@ record! { 0x0216, length 17,
     }
 }
 
+impl FeesSet {
+    /// Whether the account or instrument no longer has rates of its own.
+    pub fn is_removal(&self) -> bool {
+        self.maker == crate::command::COMMISSION_RATE_NONE
+    }
+}
+
 record! { 0x0217, length 10,
     pub struct RateLimitSet {
         pub kind: RateLimitKind,

@@ -9,8 +9,6 @@
 
 use crate::text::Text;
 use crate::words::{Side, words};
-use core::fmt;
-use rkyv::{Archive, Deserialize, Serialize};
 
 /// Decimal places that a price or a quantity of a feed may have.
 pub const FEED_SCALE_MAX: u8 = 12;

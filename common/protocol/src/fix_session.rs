@@ -4,10 +4,6 @@
 //! Every command that a FIX connection sends has the connection's id in [`Envelope::session`], and the last
 //! MsgSeqNum that the connection has received in [`Envelope::request`].
 
-use core::fmt;
-
-use rkyv::{Archive, Deserialize, Serialize};
-
 use crate::envelope::Envelope;
 use crate::ids::{AccountId, Stamp};
 use crate::text::{Bytes, Text};

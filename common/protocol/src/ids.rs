@@ -1,17 +1,10 @@
 //! Ids. All of them are engine state: equal on every node and after every restart.
 
 use core::fmt;
-use rkyv::{Archive, Deserialize, Serialize};
 
 macro_rules! id {
     ($(#[$meta:meta])* $name:ident($inner:ty)) => {
-        $(#[$meta])*
-        #[derive(
-            Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Archive, Serialize,
-            Deserialize,
-        )]
-        #[repr(transparent)]
-        pub struct $name(pub $inner);
+        newtype! { $(#[$meta])* $name($inner) }
 
         impl $name {
             /// The null id. Real ids start at 1.
@@ -29,8 +22,6 @@ macro_rules! id {
                 write!(f, "{}", self.0)
             }
         }
-
-        schema!($name: $inner);
     };
 }
 
@@ -83,25 +74,10 @@ id! {
     UpdateId(u64)
 }
 
-/// A prevented self-trade; counts per instrument **from 0**, as in Binance's examples.
-#[derive(
-    Debug,
-    Clone,
-    Copy,
-    Default,
-    PartialEq,
-    Eq,
-    PartialOrd,
-    Ord,
-    Hash,
-    Archive,
-    Serialize,
-    Deserialize,
-)]
-#[repr(transparent)]
-pub struct PreventedMatchId(pub u64);
-
-schema!(PreventedMatchId: u64);
+newtype! {
+    /// A prevented self-trade; counts per instrument **from 0**, as in Binance's examples.
+    PreventedMatchId(u64)
+}
 
 impl AccountId {
     /// The venue's own account: collects fees, is the other side of deposits and withdrawals.

@@ -26,6 +26,8 @@ pub mod flag {
     pub const MARGIN: u32 = 1 << 10;
     /// Ours: it is a stock, although its symbol is that of a pair.
     pub const STOCK: u32 = 1 << 11;
+    /// Ours: a buyer of this stock pays the commission in shares, as a buyer of a pair does.
+    pub const COMMISSION_IN_SHARES: u32 = 1 << 12;
 
     /// All flags that enable an order feature.
     pub const TRADABLE: u32 = (1 << 9) - 1;
@@ -78,6 +80,7 @@ pub mod filter {
 
 part! {
     /// Minimum, maximum and tick size of a price. 0 disables that check.
+    #[derive(Default)]
     pub struct PriceFilter {
         pub min: Price,
         pub max: Price,
@@ -87,6 +90,7 @@ part! {
 
 part! {
     /// Minimum, maximum and step size of a quantity. 0 disables the maximum or the step size.
+    #[derive(Default)]
     pub struct LotSize {
         pub min: Quantity,
         pub max: Quantity,
@@ -96,6 +100,7 @@ part! {
 
 part! {
     /// A price band around the average price. Multipliers are in units of 10^-8.
+    #[derive(Default)]
     pub struct PercentPrice {
         pub multiplier_up: u64,
         pub multiplier_down: u64,
@@ -106,6 +111,7 @@ part! {
 
 part! {
     /// Separate price bands for bids and asks. Multipliers are in units of 10^-8.
+    #[derive(Default)]
     pub struct PercentPriceBySide {
         pub bid_multiplier_up: u64,
         pub bid_multiplier_down: u64,
@@ -117,6 +123,7 @@ part! {
 }
 
 part! {
+    #[derive(Default)]
     pub struct MinNotional {
         pub min: Amount,
         pub apply_to_market: bool,
@@ -126,6 +133,7 @@ part! {
 }
 
 part! {
+    #[derive(Default)]
     pub struct NotionalFilter {
         pub min: Amount,
         /// 0 disables the maximum.
@@ -139,6 +147,7 @@ part! {
 
 part! {
     /// Basis points.
+    #[derive(Default)]
     pub struct TrailingDelta {
         pub min_above: u32,
         pub max_above: u32,
@@ -148,7 +157,8 @@ part! {
 }
 
 part! {
-    /// All filters of an instrument; `present` says which exist.
+    /// All filters of an instrument; `present` says which exist. The default has none.
+    #[derive(Default)]
     pub struct Filters {
         pub present: u32,
         pub price: PriceFilter,
@@ -170,38 +180,6 @@ part! {
 }
 
 impl Filters {
-    /// No filter at all.
-    pub const NONE: Filters = Filters {
-        present: 0,
-        price: PriceFilter { min: Price::ZERO, max: Price::ZERO, tick: Price::ZERO },
-        lot_size: LotSize { min: Quantity::ZERO, max: Quantity::ZERO, step: Quantity::ZERO },
-        market_lot_size: LotSize { min: Quantity::ZERO, max: Quantity::ZERO, step: Quantity::ZERO },
-        percent_price: PercentPrice { multiplier_up: 0, multiplier_down: 0, average_minutes: 0 },
-        percent_price_by_side: PercentPriceBySide {
-            bid_multiplier_up: 0,
-            bid_multiplier_down: 0,
-            ask_multiplier_up: 0,
-            ask_multiplier_down: 0,
-            average_minutes: 0,
-        },
-        min_notional: MinNotional { min: Amount::ZERO, apply_to_market: false, average_minutes: 0 },
-        notional: NotionalFilter {
-            min: Amount::ZERO,
-            max: Amount::ZERO,
-            apply_min_to_market: false,
-            apply_max_to_market: false,
-            average_minutes: 0,
-        },
-        max_position: Amount::ZERO,
-        trailing_delta: TrailingDelta { min_above: 0, max_above: 0, min_below: 0, max_below: 0 },
-        max_num_orders: 0,
-        max_num_algo_orders: 0,
-        max_num_iceberg_orders: 0,
-        iceberg_parts: 0,
-        max_num_order_amends: 0,
-        max_num_order_lists: 0,
-    };
-
     pub const fn has(&self, filter: u32) -> bool {
         self.present & filter != 0
     }
@@ -243,6 +221,12 @@ impl InstrumentDefinition {
         self.symbol.as_bytes() == self.base.as_bytes() || self.flags & flag::STOCK != 0
     }
 
+    /// Whether its commission is paid in the quote asset, whatever the venue's pairs pay in.
+    #[inline]
+    pub fn pays_commission_in_cash(&self) -> bool {
+        self.is_stock() && self.flags & flag::COMMISSION_IN_SHARES == 0
+    }
+
     /// Everything allowed, nothing filtered: the base that tests and tools start from.
     pub fn open(symbol: Symbol, base: AssetName, quote: AssetName) -> InstrumentDefinition {
         InstrumentDefinition {
@@ -260,7 +244,7 @@ impl InstrumentDefinition {
             default_stp_mode: StpMode::None,
             allowed_stp_modes: StpMode::ALL.iter().fold(0, |set, mode| set | mode.bit()),
             reference_price: Price::ZERO,
-            filters: Filters::NONE,
+            filters: Filters::default(),
             other_filters: Bytes::EMPTY,
         }
     }

@@ -1,10 +1,6 @@
 //! Commands and events for mirrors and for the clock of a recorded market. A mirror holds another market's
 //! book as the orders of one account (docs/concepts/fills.md).
 
-use core::fmt;
-
-use rkyv::{Archive, Deserialize, Serialize};
-
 use crate::envelope::Envelope;
 use crate::ids::{AccountId, InstrumentId, OrderId, Stamp};
 use crate::instrument::Symbol;

@@ -4,7 +4,6 @@
 
 use alloc::string::{String, ToString};
 use core::fmt;
-use rkyv::{Archive, Deserialize, Serialize};
 
 /// The fixed-point scale: all numbers are in units of 10^-8.
 pub const SCALE: u64 = 100_000_000;
@@ -95,13 +94,7 @@ fn write_decimal(f: &mut fmt::Formatter<'_>, negative: bool, units: u128) -> fmt
 
 macro_rules! order_number {
     ($(#[$meta:meta])* $name:ident) => {
-        $(#[$meta])*
-        #[derive(
-            Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Archive, Serialize,
-            Deserialize,
-        )]
-        #[repr(transparent)]
-        pub struct $name(pub u64);
+        newtype! { $(#[$meta])* $name(u64) }
 
         impl $name {
             pub const ZERO: $name = $name(0);
@@ -131,8 +124,6 @@ macro_rules! order_number {
                 write_decimal(f, false, u128::from(self.0))
             }
         }
-
-        schema!($name: u64);
     };
 }
 
@@ -145,25 +136,10 @@ order_number! {
     Quantity
 }
 
-/// A notional, a balance or any other sum: a signed 128-bit integer in units of 10^-8.
-#[derive(
-    Debug,
-    Clone,
-    Copy,
-    Default,
-    PartialEq,
-    Eq,
-    PartialOrd,
-    Ord,
-    Hash,
-    Archive,
-    Serialize,
-    Deserialize,
-)]
-#[repr(transparent)]
-pub struct Amount(pub i128);
-
-schema!(Amount: i128);
+newtype! {
+    /// A notional, a balance or any other sum: a signed 128-bit integer in units of 10^-8.
+    Amount(i128)
+}
 
 impl Amount {
     pub const ZERO: Amount = Amount(0);

@@ -50,9 +50,17 @@ pub const fn mix(hash: u64, part: u64) -> u64 {
     (hash.rotate_left(5) ^ part).wrapping_mul(0x9e37_79b9_7f4a_7c15)
 }
 
-/// Implements [`Schema`] and the encoding for a newtype: `schema!(Price: u64)`.
-macro_rules! schema {
-    ($name:ident: $inner:ty) => {
+/// Declares a number with a type of its own, its [`Schema`] and its encoding: `newtype! { Price(u64) }`.
+macro_rules! newtype {
+    ($(#[$meta:meta])* $name:ident($inner:ty)) => {
+        $(#[$meta])*
+        #[derive(
+            Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, ::rkyv::Archive,
+            ::rkyv::Serialize, ::rkyv::Deserialize,
+        )]
+        #[repr(transparent)]
+        pub struct $name(pub $inner);
+
         impl crate::plain::Plain for $name {
             #[inline(always)]
             fn put(&self, out: &mut [u8]) {

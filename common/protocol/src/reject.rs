@@ -1,10 +1,8 @@
 //! Reasons for rejecting a command. The gateway maps each to Binance's error code and message.
 
-use crate::words::words;
-use core::fmt;
-use rkyv::{Archive, Deserialize, Serialize};
+use crate::words::{InstrumentStatus, reasons, words};
 
-words! {
+reasons! {
     /// The reason for a rejection, grouped by what is checked. docs/internals/rules.md has the order of the checks.
     pub enum RejectReason {
         // The envelope.
@@ -36,24 +34,24 @@ words! {
         OrderKindNotAllowed = "the instrument does not allow this order type",
         QuoteQuantityNotAllowed = "the instrument does not allow quote order quantities",
         StpModeNotAllowed = "the instrument does not allow this self-trade prevention mode",
-        MarketClosed = "market is closed",
+        MarketClosed = "market is closed" => "the symbol is not open for trading",
         // Orders: filters.
-        PriceFilter = "PRICE_FILTER",
-        PercentPriceBySide = "PERCENT_PRICE_BY_SIDE",
-        LotSize = "LOT_SIZE",
-        MarketLotSize = "MARKET_LOT_SIZE",
-        MinNotional = "MIN_NOTIONAL",
-        Notional = "NOTIONAL",
-        MaxPosition = "MAX_POSITION",
-        MaxNumOrders = "MAX_NUM_ORDERS",
-        ExchangeMaxNumOrders = "EXCHANGE_MAX_NUM_ORDERS",
+        PriceFilter = "PRICE_FILTER" => "a price is out of range, or no multiple of the tick size (PRICE_FILTER)",
+        PercentPriceBySide = "PERCENT_PRICE_BY_SIDE" => "the price is too far from the market (PERCENT_PRICE_BY_SIDE)",
+        LotSize = "LOT_SIZE" => "a quantity is out of range, or no multiple of the lot size (LOT_SIZE)",
+        MarketLotSize = "MARKET_LOT_SIZE" => "a market order's quantity is out of range, or no multiple of its lot size (MARKET_LOT_SIZE)",
+        MinNotional = "MIN_NOTIONAL" => "price times quantity is too small (MIN_NOTIONAL)",
+        Notional = "NOTIONAL" => "price times quantity is out of range (NOTIONAL)",
+        MaxPosition = "MAX_POSITION" => "the holding and the open buys would be too large (MAX_POSITION)",
+        MaxNumOrders = "MAX_NUM_ORDERS" => "the account has too many open orders on this symbol (MAX_NUM_ORDERS)",
+        ExchangeMaxNumOrders = "EXCHANGE_MAX_NUM_ORDERS" => "the account has too many open orders (EXCHANGE_MAX_NUM_ORDERS)",
         // Orders: state.
         DuplicateClientOrderId = "duplicate client order id",
         WouldTriggerImmediately = "order would trigger immediately",
         WouldMatchImmediately = "order would immediately match and take",
-        InsufficientBalance = "insufficient balance",
+        InsufficientBalance = "insufficient balance" => "the free balance is too small",
         // Cancel, amend, cancel-replace.
-        UnknownOrder = "unknown order",
+        UnknownOrder = "unknown order" => "the account has no such open order on this symbol",
         ClientOrderIdMismatch = "the client order id is not of this order",
         CancelRestricted = "the cancel restrictions forbid it",
         CancelReplaceNotSupported = "the instrument does not allow cancel-replace",
@@ -69,15 +67,15 @@ words! {
         PegNotForKind = "an order of this type cannot be pegged",
         PegNotForCombination = "this peg cannot be used with this order",
         NoPegPrice = "the book has no level to peg to",
-        PercentPrice = "PERCENT_PRICE",
-        IcebergParts = "ICEBERG_PARTS",
-        TrailingDelta = "TRAILING_DELTA",
-        MaxNumAlgoOrders = "MAX_NUM_ALGO_ORDERS",
-        MaxNumIcebergOrders = "MAX_NUM_ICEBERG_ORDERS",
-        MaxNumOrderLists = "MAX_NUM_ORDER_LISTS",
-        ExchangeMaxNumAlgoOrders = "EXCHANGE_MAX_NUM_ALGO_ORDERS",
-        ExchangeMaxNumIcebergOrders = "EXCHANGE_MAX_NUM_ICEBERG_ORDERS",
-        ExchangeMaxNumOrderLists = "EXCHANGE_MAX_NUM_ORDER_LISTS",
+        PercentPrice = "PERCENT_PRICE" => "the price is too far from the market (PERCENT_PRICE)",
+        IcebergParts = "ICEBERG_PARTS" => "the iceberg order would have too many parts (ICEBERG_PARTS)",
+        TrailingDelta = "TRAILING_DELTA" => "the trailing delta is out of range (TRAILING_DELTA)",
+        MaxNumAlgoOrders = "MAX_NUM_ALGO_ORDERS" => "the account has too many open stop orders (MAX_NUM_ALGO_ORDERS)",
+        MaxNumIcebergOrders = "MAX_NUM_ICEBERG_ORDERS" => "the account has too many open iceberg orders on this symbol (MAX_NUM_ICEBERG_ORDERS)",
+        MaxNumOrderLists = "MAX_NUM_ORDER_LISTS" => "the account has too many open order lists on this symbol (MAX_NUM_ORDER_LISTS)",
+        ExchangeMaxNumAlgoOrders = "EXCHANGE_MAX_NUM_ALGO_ORDERS" => "the account has too many open stop orders (EXCHANGE_MAX_NUM_ALGO_ORDERS)",
+        ExchangeMaxNumIcebergOrders = "EXCHANGE_MAX_NUM_ICEBERG_ORDERS" => "the account has too many open iceberg orders (EXCHANGE_MAX_NUM_ICEBERG_ORDERS)",
+        ExchangeMaxNumOrderLists = "EXCHANGE_MAX_NUM_ORDER_LISTS" => "the account has too many open order lists (EXCHANGE_MAX_NUM_ORDER_LISTS)",
         // Order lists.
         OcoNotAllowed = "the instrument does not allow OCO lists",
         OtoNotAllowed = "the instrument does not allow OTO lists",
@@ -145,5 +143,14 @@ words! {
         + HasLoan = "the account has borrowed shares or cash",
         + NoLoan = "nothing is borrowed",
         + NoShortSales = "the account may not sell short",
+    }
+}
+
+impl RejectReason {
+    /// Like [`RejectReason::text`], where the instrument's status at the rejection is known.
+    pub fn text_during(self, status: Option<InstrumentStatus>) -> &'static str {
+        let closed =
+            status.filter(|status| self == RejectReason::MarketClosed && !status.accepts_orders());
+        closed.and_then(InstrumentStatus::obstacle).unwrap_or(self.text())
     }
 }

@@ -1,7 +1,16 @@
-//! Versions of the rules that parts outside the engine depend on.
+//! Versions of the rules, and the version from which each command exists.
+
+use crate::{Command, MassCancelCause};
+
+/// The version of the previous release, which is the oldest that may share a cluster with this build. A cluster raises
+/// older rules before it serves, so only the engine and the readers of stored data need to know them.
+pub const RULES_PREVIOUS_RELEASE: u32 = 21;
+
+/// From this version on, client order ids can stay reserved after their order closes (docs/internals/rules.md §14).
+pub const RULES_CLOSED_CLIENT_IDS: u32 = 3;
 
 /// From this version on, every numbered command expires, gateways acknowledge API key changes, and each start
-/// records its configuration (docs/internals/rules.md §16). Release `5ab5ab2` lacks this version and its records.
+/// records its configuration (docs/internals/rules.md §16).
 pub const RULES_OPERATIONS: u32 = 4;
 
 /// From this version on, commission can be paid in BNB, an instrument can be delisted or get a synthetic history,
@@ -70,12 +79,32 @@ pub const RULES_STOCK_OPERATIONS: u32 = 20;
 /// From this version on, no order of a recorded stock fills outside its candle (docs/internals/rules-stocks.md §50).
 pub const RULES_SESSION_PRICES: u32 = 21;
 
-/// From this version on, a market order can be fill-or-kill (docs/internals/rules.md §3), and the encrypted secret of
-/// a key can include FIX senders.
+/// From this version on, a market order can be fill-or-kill (docs/internals/rules.md §3).
 pub const RULES_FIX_CLIENTS: u32 = 21;
 
 /// From this version on, an account can sell stocks short (docs/internals/rules-short-sales.md).
 pub const RULES_SHORT_SALES: u32 = 21;
+
+/// From this version on, the commission rates of an account or an instrument can be removed
+/// (docs/internals/rules-venue.md §2).
+pub const RULES_FEE_REMOVAL: u32 = 22;
+
+/// From this version on, a stock's commission is paid in cash (docs/internals/rules-venue.md §37).
+pub const RULES_STOCK_COMMISSION: u32 = 22;
+
+/// From this version on, a margin call takes a sequence number in each standard FIX session of its account.
+pub const RULES_MARGIN_NEWS: u32 = 22;
+
+/// From this version on, all ids can skip ahead within an epoch (docs/internals/rules-venue.md §34).
+pub const RULES_ID_SKIPS: u32 = 22;
+
+/// From this version on, a market order in a stock's auction is a taker, and accepts any price
+/// (docs/internals/rules-stocks.md §56).
+pub const RULES_STOCK_AUCTIONS: u32 = 22;
+
+/// From this version on, stops and targets need no margin, and a margin call closes only as much as is needed
+/// (docs/internals/rules-short-sales.md §53 and §57).
+pub const RULES_BROKER_MARGIN: u32 = 22;
 
 /// The highest order id that an operator can skip to. It leaves room below 2^63, where SQL and SBE end.
 pub const SKIPPED_ORDER_ID_MAX: u64 = 9_000_000_000_000_000_000;
@@ -85,3 +114,61 @@ pub const DISCOUNT_ASSET: &str = "BNB";
 
 /// The part of the commission that is left to pay in that asset, in units of 10^-8.
 pub const DISCOUNT_MULTIPLIER: u32 = 75_000_000;
+
+impl Command {
+    /// The first version of the rules that has this command; 0 if all have it.
+    #[inline]
+    pub fn first_rules(&self) -> u32 {
+        match self {
+            Command::SetIdempotencyWindow(_) => RULES_CLOSED_CLIENT_IDS,
+            Command::RecordConfiguration(_) | Command::AcknowledgeKeys(_) => RULES_OPERATIONS,
+            Command::SetBnbBurn(_)
+            | Command::DelistInstrument(_)
+            | Command::SetSyntheticHistory(_) => RULES_BNB,
+            Command::PlayTrades(_) | Command::SkipTradeIds(_) => RULES_SYNTHETIC_BOOK,
+            Command::ModifyOrder(_) | Command::UpdateFixSession(_) => RULES_FIX,
+            Command::MassCancel(cancel) if cancel.cause == MassCancelCause::Client => RULES_FIX,
+            Command::DefineContract(_)
+            | Command::SetContractPrices(_)
+            | Command::SettleFunding(_)
+            | Command::SetLeverage(_)
+            | Command::SetMarginType(_)
+            | Command::SetPositionMode(_)
+            | Command::MoveMargin(_)
+            | Command::MoveFunds(_)
+            | Command::NewContractOrder(_)
+            | Command::ModifyContractOrder(_)
+            | Command::NewAlgoOrder(_)
+            | Command::CancelAlgoOrder(_)
+            | Command::CancelAllAlgoOrders(_)
+            | Command::SetCountdown(_)
+            | Command::SetPosition(_) => RULES_FUTURES,
+            Command::ContractOrderWithOptions(_)
+            | Command::AlgoOrderWithOptions(_)
+            | Command::ModificationWithOptions(_)
+            | Command::RestoreOrder(_)
+            | Command::DeleveragePosition(_)
+            | Command::RestorePosition(_)
+            | Command::SkipOrderIds(_) => RULES_STRICT_FUTURES,
+            Command::SetPriceModel(_) | Command::DefineAsset(_) => RULES_PRICE_MODELS,
+            Command::SetSourcePosition(_) => RULES_SOURCE_POSITION,
+            Command::Fence(_) => RULES_EPOCHS,
+            Command::SetTradingCalendar(_) | Command::SetCommissionAsset(_) => RULES_STOCK_EXCHANGE,
+            Command::SetTradingDays(_)
+            | Command::EndTradingDay(_)
+            | Command::SetPhase(_)
+            | Command::LiftHalt(_)
+            | Command::NewOrderWithDetails(_)
+            | Command::CancelReplaceWithDetails(_)
+            | Command::CancelProtectedOrders(_)
+            | Command::TimedFixLogon(_) => RULES_TRADING_DAYS,
+            Command::SetLastClose(_) | Command::ModifyOrderWithDetails(_) => RULES_STOCK_OPERATIONS,
+            Command::SetMarginRates(_)
+            | Command::SetLendingTerms(_)
+            | Command::RecallShares(_)
+            | Command::SetLoan(_) => RULES_SHORT_SALES,
+            Command::SkipAllIds(_) => RULES_ID_SKIPS,
+            _ => 0,
+        }
+    }
+}

@@ -8,11 +8,13 @@ use crate::instrument::{AssetName, Symbol};
 use crate::number::{Amount, Price, Quantity, SCALE, notional};
 use crate::request::AccountName;
 use crate::words::{OrderKind, Side, words};
-use core::fmt;
-use rkyv::{Archive, Deserialize, Serialize};
+use core::ops::{Add, Sub};
 
 /// The client order id of a buy-in begins with this, and ends with a number.
 pub const BUY_IN_PREFIX: &str = "buy-in-";
+
+/// The same for an order with which the exchange sells a long position after a margin call.
+pub const SELL_OUT_PREFIX: &str = "sell-out-";
 
 /// Brokers in the US count a year of fees as 360 days.
 const FEE_YEAR_DAYS: i128 = 360;
@@ -78,11 +80,49 @@ pub fn own_price(kind: OrderKind, limit: Price, stop_price: Price) -> Price {
     if kind.is_limit() && !limit.is_zero() { limit } else { stop_price }
 }
 
-/// The sums over an account's open orders on one side of a stock.
+/// The orders of a side that count together. Each group may close the whole position without margin, as a stop and a
+/// target both do.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum OrderGroup {
+    Stop,
+    Market,
+    Other,
+}
+
+impl OrderGroup {
+    pub const ALL: [OrderGroup; 3] = [OrderGroup::Stop, OrderGroup::Market, OrderGroup::Other];
+    pub const COUNT: usize = OrderGroup::ALL.len();
+
+    pub fn of(kind: OrderKind) -> OrderGroup {
+        match kind {
+            OrderKind::StopLoss | OrderKind::StopLossLimit => OrderGroup::Stop,
+            OrderKind::Market => OrderGroup::Market,
+            _ => OrderGroup::Other,
+        }
+    }
+}
+
+/// The sums over some of an account's open orders in a stock.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct OpenOrderSums {
     pub quantity: Amount,
     pub value: Amount,
+}
+
+impl Add for OpenOrderSums {
+    type Output = OpenOrderSums;
+
+    fn add(self, other: OpenOrderSums) -> OpenOrderSums {
+        OpenOrderSums { quantity: self.quantity + other.quantity, value: self.value + other.value }
+    }
+}
+
+impl Sub for OpenOrderSums {
+    type Output = OpenOrderSums;
+
+    fn sub(self, other: OpenOrderSums) -> OpenOrderSums {
+        OpenOrderSums { quantity: self.quantity - other.quantity, value: self.value - other.value }
+    }
 }
 
 /// An account's position in one stock, with its open orders.
@@ -92,32 +132,42 @@ pub struct StockPosition {
     pub quantity: Amount,
     /// The last price; 0 if there is none.
     pub price: Price,
-    pub buys: OpenOrderSums,
-    pub sells: OpenOrderSums,
+    /// By side and group.
+    open: [[OpenOrderSums; OrderGroup::COUNT]; 2],
 }
 
 impl StockPosition {
     #[inline]
     pub fn new(quantity: Amount, price: Price) -> StockPosition {
-        let none = OpenOrderSums::default();
-        StockPosition { quantity, price, buys: none, sells: none }
+        StockPosition { quantity, price, open: Default::default() }
     }
 
     /// Adds an open order, with its [`own_price`].
     #[inline]
-    pub fn add_order(&mut self, side: Side, own_price: Price, remaining: Quantity) {
-        // A sale with a low limit still gets the market's price.
-        let (sums, price) = match side {
-            Side::Buy if own_price.is_zero() => (&mut self.buys, self.price),
-            Side::Buy => (&mut self.buys, own_price),
-            Side::Sell => (&mut self.sells, own_price.max(self.price)),
+    pub fn add_order(
+        &mut self,
+        side: Side,
+        group: OrderGroup,
+        own_price: Price,
+        remaining: Quantity,
+    ) {
+        let price = match side {
+            Side::Buy if own_price.is_zero() => self.price,
+            Side::Buy => own_price,
+            // A sale with a low limit still gets the market's price.
+            Side::Sell => own_price.max(self.price),
         };
+        let sums = self.open_orders_mut(side, group);
         sums.quantity += remaining.into();
         sums.value += notional(price, remaining);
     }
 
-    pub fn open_orders(&self, side: Side) -> OpenOrderSums {
-        if side == Side::Buy { self.buys } else { self.sells }
+    pub fn open_orders(&self, side: Side, group: OrderGroup) -> OpenOrderSums {
+        self.open[side as usize][group as usize]
+    }
+
+    pub fn open_orders_mut(&mut self, side: Side, group: OrderGroup) -> &mut OpenOrderSums {
+        &mut self.open[side as usize][group as usize]
     }
 
     /// The quantity that orders of this side can close; 0 if they would enlarge the position.
@@ -138,15 +188,17 @@ impl StockPosition {
     /// The largest value, long or short, that it has now or after all orders of one side have been filled.
     #[inline]
     pub fn exposure(&self) -> Amount {
-        let value = self.value();
-        let mut largest = value.abs();
-        if self.buys.quantity > self.closable(Side::Buy) {
-            largest = largest.max(value + self.buys.value);
-        }
-        if self.sells.quantity > self.closable(Side::Sell) {
-            largest = largest.max(self.sells.value - value);
-        }
-        largest
+        self.value().abs().max(self.value_after(Side::Buy)).max(self.value_after(Side::Sell))
+    }
+
+    /// The value in the direction of a side, with what each of its groups trades beyond closing the position.
+    fn value_after(&self, side: Side) -> Amount {
+        let closable = self.closable(side);
+        let size = self.value().abs();
+        let closed = if closable.is_zero() { Amount::ZERO } else { size };
+        let opening = self.open[side as usize].iter().filter(|sums| sums.quantity > closable);
+        let opened: Amount = opening.map(|sums| (sums.value - closed).max(Amount::ZERO)).sum();
+        size - closed + opened
     }
 }
 
@@ -238,7 +290,7 @@ record! { 0x0181, length 75,
 }
 
 record! { 0x0182, length 104,
-    /// Demands borrowed shares back. The account's sell orders of the stock expire, and the rest is bought in.
+    /// Demands borrowed shares back. The account's short sales of the stock expire, and the rest is bought in.
     pub struct RecallShares {
         pub envelope: Envelope,
         pub symbol: Symbol,
@@ -301,12 +353,19 @@ record! { 0x02a3, length 60,
 }
 
 record! { 0x02a4, length 40,
-    /// At the end of a day, the equity in this currency is below the maintenance margin.
+    /// At the end of a day, the equity in this currency is below the maintenance margin. It is emitted again when the
+    /// equity covers that margin.
     pub struct MarginCalled {
         pub account: AccountId,
         pub asset: AssetId,
         pub equity: Amount,
         pub required: Amount,
+    }
+}
+
+impl MarginCalled {
+    pub fn is_met(&self) -> bool {
+        self.equity >= self.required
     }
 }
 

@@ -1,8 +1,5 @@
 //! The protocol's enums: sides, order types, statuses and the like.
 
-use core::fmt;
-use rkyv::{Archive, Deserialize, Serialize};
-
 /// Declares an enum that is stored in one byte, with variants numbered from 0 in the order written.
 ///
 /// Variants marked `+` were added after the enum was released. They are left out of its schema hash, so
@@ -15,8 +12,8 @@ macro_rules! words {
     }) => {
         $(#[$meta])*
         #[derive(
-            Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Archive, Serialize,
-            Deserialize,
+            Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, ::rkyv::Archive,
+            ::rkyv::Serialize, ::rkyv::Deserialize,
         )]
         #[rkyv(derive(Debug))]
         #[repr(u8)]
@@ -45,8 +42,8 @@ macro_rules! words {
             }
         }
 
-        impl fmt::Display for $name {
-            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        impl ::core::fmt::Display for $name {
+            fn fmt(&self, f: &mut ::core::fmt::Formatter<'_>) -> ::core::fmt::Result {
                 f.pad(self.as_str())
             }
         }
@@ -67,6 +64,30 @@ macro_rules! words {
     };
 }
 pub(crate) use words;
+
+/// Declares reasons with [`words`], and gives each its text for people.
+///
+/// The first literal is the reason's name in stored data and on the wire, so it never changes. If it is no text
+/// for people, the text follows after `=>`.
+macro_rules! reasons {
+    ($(#[$meta:meta])* pub enum $name:ident {
+        $($word:ident = $key:literal $(=> $text:literal)?,)*
+        $(+ $late:ident = $late_key:literal $(=> $late_text:literal)?,)*
+    }) => {
+        words! { $(#[$meta])* pub enum $name { $($word = $key,)* $(+ $late = $late_key,)* } }
+
+        impl $name {
+            /// The reason as every part of the product tells it to people.
+            pub const fn text(self) -> &'static str {
+                match self {
+                    $($name::$word => [$($text,)? $key][0],)*
+                    $($name::$late => [$($late_text,)? $late_key][0],)*
+                }
+            }
+        }
+    };
+}
+pub(crate) use reasons;
 
 words! {
     pub enum Side { Buy = "BUY", Sell = "SELL", }
@@ -200,43 +221,28 @@ words! {
     }
 }
 
-words! {
-    /// Why an order was closed without being filled.
+reasons! {
+    /// Why an order was closed without being filled. The `OrderRefused` before a `Refused` names the check.
     pub enum CloseReason {
-        /// Canceled by its owner.
-        Requested = "requested",
-        /// The unfilled rest of an immediate-or-cancel order.
-        ImmediateOrCancel = "immediate-or-cancel",
-        /// A fill-or-kill order that could not be filled completely.
-        FillOrKill = "fill-or-kill",
-        /// A market order that found the book empty.
-        NoLiquidity = "no liquidity",
-        /// Self-trade prevention.
-        SelfTrade = "self-trade",
-        /// A market order that lacked funds when it was triggered.
-        InsufficientBalance = "insufficient balance",
-        /// Amended to no more than what was already executed or prevented.
-        Amended = "amended",
-        /// The other order of its OCO pair traded or was triggered, or the pair expired.
-        ListTriggered = "the other order of the pair works",
-        /// The working order of its list expired.
-        ListExpired = "the working order of the list expired",
-        /// It failed a check when triggered or activated; the preceding `OrderRefused` has the reason.
-        Refused = "refused when it was to begin its work",
-        /// The price range execution rule.
-        PriceRange = "outside of the price range",
-        /// The volatility band: trading was interrupted.
-        Interrupted = "trading was interrupted",
-        /// An administrator, or a kill switch.
-        Exchange = "canceled by the exchange",
-        /// Cancel on disconnect.
-        Disconnected = "its session ended",
-        + /// A reduce-only order has no position left to reduce.
-        ReduceOnly = "no position is left to reduce",
-        + Liquidation = "its account is liquidated",
-        + Countdown = "its countdown ended",
+        Requested = "requested" => "it was canceled on request",
+        ImmediateOrCancel = "immediate-or-cancel" => "it may not rest, and could take no more at once (IOC)",
+        FillOrKill = "fill-or-kill" => "it could not be filled completely at once (FOK)",
+        NoLiquidity = "no liquidity" => "nothing was left that it could take",
+        SelfTrade = "self-trade" => "it met an order of the same owner or group",
+        InsufficientBalance = "insufficient balance" => "its owner lacked funds when it was activated, or at the price of its auction",
+        Amended = "amended" => "it was amended to no more than was executed or prevented",
+        ListTriggered = "the other order of the pair works" => "another order of its list traded, was triggered or expired",
+        ListExpired = "the working order of the list expired" => "an order of its list expired before the working order was filled",
+        Refused = "refused when it was to begin its work" => "a check failed when it was activated",
+        PriceRange = "outside of the price range" => "it could have traded only outside of the allowed price range",
+        Interrupted = "trading was interrupted" => "its next trade would have left the volatility band, which interrupted trading",
+        Exchange = "canceled by the exchange" => "the exchange canceled it",
+        Disconnected = "its session ended" => "its session ended with cancel on disconnect",
+        + ReduceOnly = "no position is left to reduce" => "it may only reduce the position, and no part of that was left for it",
+        + Liquidation = "its account is liquidated" => "a position of its account was liquidated",
+        + Countdown = "its countdown ended" => "its owner did not renew the countdown in time",
         + GoodTillDate = "its time in force ended",
-        + Deleveraging = "its position is auto-deleveraged",
+        + Deleveraging = "its position is auto-deleveraged" => "its account was auto-deleveraged",
         + EndOfDay = "the trading day ended",
         + EndOfAuction = "its auction ended",
         + MarginCall = "its account is below the maintenance margin",
@@ -261,6 +267,20 @@ words! {
 }
 
 impl InstrumentStatus {
+    /// Tells people why nothing trades continuously; `None` if something can.
+    pub const fn obstacle(self) -> Option<&'static str> {
+        Some(match self {
+            InstrumentStatus::Trading => return None,
+            InstrumentStatus::Halt => "trading is halted",
+            InstrumentStatus::CancelOnly => "the symbol accepts only cancels",
+            InstrumentStatus::Break => "trading is paused",
+            InstrumentStatus::Closed => "the market is closed",
+            InstrumentStatus::OpeningAuction => "the opening auction collects orders",
+            InstrumentStatus::VolatilityAuction => "an auction collects orders to reopen trading",
+            InstrumentStatus::ClosingAuction => "the closing auction collects orders",
+        })
+    }
+
     pub const fn accepts_orders(self) -> bool {
         matches!(self, InstrumentStatus::Trading) || self.is_auction()
     }

@@ -140,7 +140,7 @@ impl Writer<'_> {
     /// A text with an 8-bit length. A longer one is cut off.
     #[inline]
     pub fn text8(&mut self, text: &str) -> &mut Self {
-        let text = shortened(text, u8::MAX.into());
+        let text = &text[..text.floor_char_boundary(u8::MAX.into())];
         self.u8(text.len() as u8).0.extend_from_slice(text.as_bytes());
         self
     }
@@ -157,7 +157,7 @@ impl Writer<'_> {
 
     /// A text with a 16-bit length. A longer one is cut off.
     pub fn text16(&mut self, text: &str) -> &mut Self {
-        let text = shortened(text, u16::MAX.into());
+        let text = &text[..text.floor_char_boundary(u16::MAX.into())];
         self.u16(text.len() as u16).0.extend_from_slice(text.as_bytes());
         self
     }
@@ -179,11 +179,4 @@ impl Writer<'_> {
         self.0[start - 4..start].copy_from_slice(&length.to_le_bytes());
         self
     }
-}
-
-/// The longest start of a text that has at most this many bytes.
-#[inline]
-pub(crate) fn shortened(text: &str, length_max: usize) -> &str {
-    let end = (0..=length_max.min(text.len())).rfind(|it| text.is_char_boundary(*it));
-    &text[..end.unwrap_or(0)]
 }

@@ -22,8 +22,10 @@ pub trait Facts: Copy + PartialEq {
     const NAME: &'static str;
 
     fn identity(&self) -> Identity;
-    /// The oldest format that can hold this value, so that older builds can read it where possible.
-    fn format(&self) -> u32;
+    /// The format whose fields this value has.
+    fn format(&self) -> u32 {
+        Self::FORMAT
+    }
     /// Writes the fields that follow the generation.
     fn put(&self, fields: &mut FieldsMut<'_>);
     fn take(identity: Identity, format: u32, fields: &mut Fields<'_>) -> Option<Self>;

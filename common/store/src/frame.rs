@@ -81,6 +81,23 @@ pub struct FrameMeta {
     pub hash: u64,
 }
 
+impl FrameMeta {
+    /// A frame of the `count` commands that follow command `sequence`.
+    #[inline]
+    pub fn commands_after(sequence: u64, count: u32, term: u64, stamp: u64) -> FrameMeta {
+        FrameMeta {
+            kind: FrameKind::Commands,
+            flags: FrameFlags::ENDS_COMMAND,
+            count,
+            term,
+            first_sequence: sequence + 1,
+            last_sequence: sequence + u64::from(count),
+            stamp,
+            hash: 0,
+        }
+    }
+}
+
 /// Starts every frame. Little endian.
 ///
 /// ```text

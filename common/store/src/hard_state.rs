@@ -74,10 +74,6 @@ impl Facts for HardStateFacts {
         self.identity
     }
 
-    fn format(&self) -> u32 {
-        1
-    }
-
     fn put(&self, fields: &mut FieldsMut<'_>) {
         fields.u128(self.boot_id).u64(u64::from(self.is_durable));
         fields.u64(self.history).u64(self.founder).u64(self.founded_index);

@@ -7,7 +7,7 @@ use crate::durable::{Durable, DurableFacts};
 use crate::error::Error;
 use crate::frame::Frame;
 use crate::recovery::{ExpectedHeader, scan_log};
-use crate::segment::{self, HeaderCheck, LogKind, SegmentHeader, Tail};
+use crate::segment::{self, HeaderCheck, LogKind, Tail};
 use crate::storage::{Storage, open_at_least};
 
 /// The contents of a log folder.
@@ -27,7 +27,7 @@ pub struct SegmentFacts {
     /// Bytes of the file.
     pub length: u64,
     /// The segment's header, or the reason why it cannot be read.
-    pub header: Result<SegmentHeader, &'static str>,
+    pub header: HeaderCheck,
 }
 
 /// Lists the contents of a log folder, without scanning the frames.
@@ -58,8 +58,7 @@ fn segment_facts(
     let path = segment::path(directory, kind, number);
     let (_, length) = open_at_least(storage, &path, false, 0)?;
     let header = match segment::open_header(storage, directory, kind, number) {
-        Ok(HeaderCheck::Good(header)) => Ok(header),
-        Ok(HeaderCheck::Damaged(what)) => Err(what),
+        Ok(header) => header,
         Err(Error::NewerFormat { .. }) => Err("the format is newer than this build's"),
         Err(Error::Truncated { .. }) => Err("the file is truncated"),
         Err(Error::Corrupt { what, .. }) => Err(what),
@@ -110,7 +109,8 @@ pub fn verify_each(
         Err(problem) => return Ok(Verification { problem: Some(problem), ..Default::default() }),
     };
     let Some(scanned) = scanned else {
-        let problem = missing_log(directory, kind, durable_position);
+        let problem =
+            (durable_position > 0).then(|| segment::missing_log(directory, kind, durable_position));
         return Ok(Verification { problem, ..Default::default() });
     };
     let (position, path, offset) = (scanned.tail.position, scanned.path, scanned.offset);
@@ -133,10 +133,4 @@ pub fn verify_each(
         is_torn_tail: is_torn_tail && problem.is_some(),
         problem,
     })
-}
-
-fn missing_log(directory: &Path, kind: LogKind, position: u64) -> Option<Error> {
-    let file = segment::path(directory, kind, 1);
-    let what = "there is no segment although some were durable";
-    (position > 0).then_some(Error::MissingSegment { file, position, what })
 }

@@ -154,10 +154,8 @@ pub(crate) fn mark_in_use(run: &Path) -> Option<Arc<fs::File>> {
     fs::File::open(run).ok().filter(|it| it.lock_shared().is_ok()).map(Arc::new)
 }
 
-/// Releases up to 0.3 take no lock, but Linux shows their maps.
 fn is_in_use(folder: &Path) -> bool {
-    let is_locked = fs::File::open(folder.join("run")).is_ok_and(|it| it.try_lock().is_err());
-    is_locked || platform::process::is_mapped_by_any(folder)
+    fs::File::open(folder.join("run")).is_ok_and(|run| run.try_lock().is_err())
 }
 
 fn size(folder: &Path) -> u64 {

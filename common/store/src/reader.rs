@@ -16,7 +16,7 @@ use crate::error::Error;
 use crate::frame::{FRAME_HEADER_LENGTH, Frame, FrameHeader, FrameKind, ParseOutcome, parse};
 use crate::map::Map;
 use crate::memory::Words;
-use crate::segment::{self, HeaderCheck, LogKind, SEGMENT_HEADER_LENGTH, SegmentHeader, Tail};
+use crate::segment::{self, LogKind, SEGMENT_HEADER_LENGTH, SegmentHeader, Tail};
 use crate::segment::{check_header, list};
 use crate::storage::{Storage, open_at_least};
 use crate::unmap;
@@ -144,7 +144,17 @@ impl Reader {
         limit: u64,
         verify: bool,
     ) -> Result<Reader, Error> {
-        let mut reader = Reader { cache, ..Reader::unpositioned(storage, directory, kind, verify) };
+        let mut reader = Reader {
+            storage,
+            directory: directory.to_owned(),
+            kind,
+            verify,
+            segment: None,
+            tail: Tail::default(),
+            cache,
+            copied: None,
+            buffer: Vec::new(),
+        };
         match from {
             ReadFrom::Start => reader.go_to_start()?,
             ReadFrom::Position(position) => reader.go_to_position(position, limit)?,
@@ -153,17 +163,6 @@ impl Reader {
             ReadFrom::Sequence(sequence) => reader.go_to_sequence(sequence, limit)?,
         }
         Ok(reader)
-    }
-
-    fn unpositioned(
-        storage: Arc<dyn Storage>,
-        directory: &Path,
-        kind: LogKind,
-        verify: bool,
-    ) -> Reader {
-        let (directory, tail) = (directory.to_owned(), Tail::default());
-        let (cache, copied, buffer) = (None, None, Vec::new());
-        Reader { storage, directory, kind, verify, segment: None, tail, cache, copied, buffer }
     }
 
     /// Stops verifying checksums. From here on frames come from a running writer and are not read back from
@@ -292,10 +291,7 @@ impl Reader {
     }
 
     fn go_to_position(&mut self, position: u64, limit: u64) -> Result<(), Error> {
-        match self.find(|header| header.first_position <= position)? {
-            Some(header) => self.enter(header.number)?,
-            None => self.nothing_below()?,
-        }
+        self.enter_last(|header| header.first_position <= position)?;
         while self.tail.position < position && self.is_below(limit)? {
             let header = self.peek(limit, self.verify)?;
             self.advance(&header);
@@ -308,13 +304,9 @@ impl Reader {
     }
 
     fn go_to_segment_of(&mut self, index: u64, limit: u64) -> Result<(), Error> {
-        let begins_before = |header: &SegmentHeader| {
+        self.enter_last(|header| {
             header.first_position <= limit && header.first_index <= index.max(1)
-        };
-        match self.find(begins_before)? {
-            Some(header) => self.enter(header.number),
-            None => self.nothing_below(),
-        }
+        })
     }
 
     /// Seeks to the frame with this index, or to the limit if the frame is beyond it.
@@ -341,18 +333,17 @@ impl Reader {
 
     /// Enters the last segment below the limit that has no part of the command before its first frame.
     fn enter_before(&mut self, sequence: u64, limit: u64) -> Result<(), Error> {
-        let begins_before = |header: &SegmentHeader| {
+        self.enter_last(|header| {
             let is_clean = header.first_sequence == sequence && header.starts_command;
             header.first_position <= limit && (header.first_sequence < sequence || is_clean)
-        };
-        match self.find(begins_before)? {
-            Some(header) => self.enter(header.number),
-            None => self.nothing_below(),
-        }
+        })
     }
 
-    /// Handles the case that no segment starts early enough: fine if the log has none, otherwise `Vanished`.
-    fn nothing_below(&self) -> Result<(), Error> {
+    /// Enters the last segment that is `wanted`. If there is none, the log is empty or retention has removed it.
+    fn enter_last(&mut self, wanted: impl Fn(&SegmentHeader) -> bool) -> Result<(), Error> {
+        if let Some(header) = self.find(wanted)? {
+            return self.enter(header.number);
+        }
         match self.first_header()? {
             Some(first) => Err(vanished(&first)),
             None => Ok(()),
@@ -387,12 +378,8 @@ impl Reader {
 
     /// A segment's header; `None` when there is no such segment.
     fn header(&self, number: u64) -> Result<Option<SegmentHeader>, Error> {
-        match segment::open_header(self.storage.as_ref(), &self.directory, self.kind, number) {
-            Ok(HeaderCheck::Good(header)) => Ok(Some(header)),
-            Ok(HeaderCheck::Damaged(what)) => {
-                let path = segment::path(&self.directory, self.kind, number);
-                Err(Error::corrupt(&path, 0, what))
-            }
+        match segment::read_header(self.storage.as_ref(), &self.directory, self.kind, number) {
+            Ok(header) => Ok(Some(header)),
             Err(error) if error.is_not_found() => Ok(None),
             Err(error) => Err(error),
         }
@@ -444,10 +431,8 @@ impl Reader {
         let map = file.map().map_err(Error::io("map", &path))?;
         let mut bytes = [0; SEGMENT_HEADER_LENGTH];
         file.read_at(&mut bytes, 0).map_err(Error::io("read", &path))?;
-        let header = match check_header(&bytes, length, &path, self.kind, number)? {
-            HeaderCheck::Good(header) => header,
-            HeaderCheck::Damaged(what) => return Err(Error::corrupt(&path, 0, what)),
-        };
+        let header = check_header(&bytes, length, &path, self.kind, number)?;
+        let header = header.map_err(|what| Error::corrupt(&path, 0, what))?;
         let size = usize::try_from(header.segment_bytes).unwrap_or(0).min(map.length());
         let offset = SEGMENT_HEADER_LENGTH;
         self.tail = header.tail();

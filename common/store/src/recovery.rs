@@ -13,7 +13,7 @@ use std::sync::Arc;
 use crate::error::Error;
 use crate::frame::{FRAME_HEADER_LENGTH, Frame, ParseOutcome, parse};
 use crate::options::{Backing, LogOptions};
-use crate::segment::{self, HeaderCheck, LogKind, SEGMENT_HEADER_LENGTH, SegmentHeader, Tail};
+use crate::segment::{self, LogKind, SEGMENT_HEADER_LENGTH, SegmentHeader, Tail};
 use crate::segment::{Identity, check_header};
 use crate::storage::{Storage, StorageFile, open_at_least, write_zeros_between};
 
@@ -169,8 +169,8 @@ pub(crate) fn scan_log(
         let mut pieces = ChunkReader::open(storage, path.clone())?;
         let (length, bytes) = (pieces.size as u64, pieces.bytes_at(0, SEGMENT_HEADER_LENGTH)?);
         let header = match check_header(bytes, length, &path, expected.kind, number)? {
-            HeaderCheck::Good(header) => header,
-            HeaderCheck::Damaged(what) => match &mut walked {
+            Ok(header) => header,
+            Err(what) => match &mut walked {
                 Some(scan) => {
                     scan.broken = ChainBreak::at(&path, 0, what);
                     break;
@@ -330,7 +330,10 @@ pub(crate) fn recover(
 ) -> Result<Option<(LastSegment, Recovery)>, Error> {
     let numbers = segment::list(storage, directory, options.kind)?;
     let Some(&first) = numbers.first() else {
-        return check_empty_log(directory, options).map(|()| None);
+        if options.durable_position > options.start.position {
+            return Err(segment::missing_log(directory, options.kind, options.durable_position));
+        }
+        return Ok(None);
     };
     let expected = ExpectedHeader::of(options);
     let (start, first_position) =
@@ -359,15 +362,6 @@ pub(crate) fn recover(
     Ok(Some((open_last(storage, scan, epoch)?, recovery)))
 }
 
-fn check_empty_log(directory: &Path, options: &LogOptions) -> Result<(), Error> {
-    if options.durable_position <= options.start.position {
-        return Ok(());
-    }
-    let what = "there is no segment although some were durable";
-    let file = segment::path(directory, options.kind, 1);
-    Err(Error::MissingSegment { file, position: options.durable_position, what })
-}
-
 fn below_durable(scan: LogScan) -> Error {
     let position = scan.tail.position;
     let what = "the log ends here although more of it was durable: frames or segments are missing";
@@ -388,10 +382,10 @@ fn first_needed(
     for (at, &number) in numbers.iter().enumerate() {
         let path = segment::path(directory, expected.kind, number);
         let header = match segment::open_header(storage, directory, expected.kind, number)? {
-            HeaderCheck::Good(header) => header,
+            Ok(header) => header,
             // The scan decides whether this is corruption or a torn tail.
-            HeaderCheck::Damaged(_) if at > 0 => break,
-            HeaderCheck::Damaged(what) => return Err(Error::corrupt(&path, 0, what)),
+            Err(_) if at > 0 => break,
+            Err(what) => return Err(Error::corrupt(&path, 0, what)),
         };
         expected.check(&header, &path)?;
         if at == 0 {
@@ -543,8 +537,7 @@ pub fn retire(
     for pair in numbers.windows(2) {
         let &[number, next] = pair else { break };
         // A segment ends where the next begins.
-        let HeaderCheck::Good(header) = segment::open_header(storage, directory, kind, next)?
-        else {
+        let Ok(header) = segment::open_header(storage, directory, kind, next)? else {
             break;
         };
         if header.first_position > position {

@@ -68,10 +68,6 @@ impl Facts for ReporterPosition {
         self.identity
     }
 
-    fn format(&self) -> u32 {
-        1
-    }
-
     fn put(&self, fields: &mut FieldsMut<'_>) {
         fields.u64(self.events_position).u64(self.commands_position);
         fields.u64(self.sequence).u64(self.stamp).put(self.name);

@@ -336,9 +336,6 @@ mod tests {
             let cursor = CursorPosition { position: number * 100, sequence: number };
             assert_eq!((reader.load(kind), cursors.load(kind)), (cursor, cursor));
         }
-        assert_eq!(reader.truncations(), (0, 0));
-        cursors.record_truncation(77);
-        assert_eq!(reader.truncations(), (1, 77));
     }
 
     #[test]

@@ -297,34 +297,24 @@ impl SegmentHeader {
     }
 
     fn parse_fields(format: u32, mut fields: Fields<'_>, bytes: &[u8]) -> Option<SegmentHeader> {
-        let kind = LogKind::from_u32(fields.u32()?)?;
-        let identity = Identity { cluster: fields.u128()?, node: fields.u32()? };
-        let starts_command = fields.u32()? & STARTS_COMMAND != 0;
-        let (schema, epoch, number) = (fields.u64()?, fields.u64()?, fields.u64()?);
-        let segment_bytes = fields.u64()?;
-        let (first_position, first_index) = (fields.u64()?, fields.u64()?);
-        let first_sequence = fields.u64()?;
-        let (previous_checksum, _) = (fields.u32()?, fields.u32()?);
-        let (previous_term, previous_stamp) = (fields.u64()?, fields.u64()?);
-        let previous_hash = fields.u64()?;
-        let checksum = u32::from_le_bytes(*bytes.last_chunk::<4>()?);
         Some(SegmentHeader {
             format,
-            kind,
-            identity,
-            starts_command,
-            schema,
-            epoch,
-            number,
-            segment_bytes,
-            first_position,
-            first_index,
-            first_sequence,
-            previous_checksum,
-            previous_term,
-            previous_stamp,
-            previous_hash,
-            checksum,
+            kind: LogKind::from_u32(fields.u32()?)?,
+            identity: Identity { cluster: fields.u128()?, node: fields.u32()? },
+            starts_command: fields.u32()? & STARTS_COMMAND != 0,
+            schema: fields.u64()?,
+            epoch: fields.u64()?,
+            number: fields.u64()?,
+            segment_bytes: fields.u64()?,
+            first_position: fields.u64()?,
+            first_index: fields.u64()?,
+            first_sequence: fields.u64()?,
+            // The upper four bytes are padding.
+            previous_checksum: fields.u64()? as u32,
+            previous_term: fields.u64()?,
+            previous_stamp: fields.u64()?,
+            previous_hash: fields.u64()?,
+            checksum: u32::from_le_bytes(*bytes.last_chunk::<4>()?),
         })
     }
 }
@@ -342,22 +332,32 @@ pub fn path(directory: &Path, kind: LogKind, number: u64) -> PathBuf {
     directory.join(kind.file_name(number))
 }
 
+/// The error for a log without segments, although it was durable up to `position`.
+pub fn missing_log(directory: &Path, kind: LogKind, position: u64) -> Error {
+    let what = "there is no segment although some were durable";
+    Error::MissingSegment { file: path(directory, kind, 1), position, what }
+}
+
 /// Returns the tail before the log's first retained frame.
 pub fn first_tail(storage: &dyn Storage, directory: &Path, kind: LogKind) -> Result<Tail, Error> {
     let numbers = list(storage, directory, kind)?;
     let Some(&number) = numbers.first() else { return Ok(Tail::default()) };
-    match open_header(storage, directory, kind, number)? {
-        HeaderCheck::Good(header) => Ok(header.tail()),
-        HeaderCheck::Damaged(what) => Err(Error::corrupt(&path(directory, kind, number), 0, what)),
-    }
+    Ok(read_header(storage, directory, kind, number)?.tail())
 }
 
-/// The result of checking a segment's header, before its frames are read.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum HeaderCheck {
-    Good(SegmentHeader),
-    /// The header is torn or damaged: harmless only above what is known to be durable.
-    Damaged(&'static str),
+/// The result of checking a segment's header, before its frames are read. An error says how the header is torn or
+/// damaged, which is harmless only above what is known to be durable.
+pub type HeaderCheck = Result<SegmentHeader, &'static str>;
+
+/// As [`open_header`], but a damaged header is `Corrupt`.
+pub fn read_header(
+    storage: &dyn Storage,
+    directory: &Path,
+    kind: LogKind,
+    number: u64,
+) -> Result<SegmentHeader, Error> {
+    let header = open_header(storage, directory, kind, number)?;
+    header.map_err(|what| Error::corrupt(&path(directory, kind, number), 0, what))
 }
 
 /// Checks the header of one segment against its name and size.
@@ -386,7 +386,7 @@ pub(crate) fn check_header(
 ) -> Result<HeaderCheck, Error> {
     let header = match SegmentHeader::parse(bytes) {
         Ok(header) => header,
-        Err(BadHeader::Damaged(what)) => return Ok(HeaderCheck::Damaged(what)),
+        Err(BadHeader::Damaged(what)) => return Ok(Err(what)),
         Err(BadHeader::Newer(found)) => {
             let (file, supported) = (path.to_owned(), SEGMENT_FORMAT);
             return Err(Error::NewerFormat { file, offset: 8, found, supported });
@@ -399,7 +399,7 @@ pub(crate) fn check_header(
         let expected = header.segment_bytes;
         return Err(Error::Truncated { file: path.to_owned(), length, expected });
     }
-    Ok(HeaderCheck::Good(header))
+    Ok(Ok(header))
 }
 
 #[cfg(test)]

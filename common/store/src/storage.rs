@@ -283,7 +283,7 @@ pub(crate) fn write_zeros_between(file: &dyn StorageFile, from: u64, to: u64) ->
         file.write_at(&ZEROS[..length as usize], at)?;
         at += length;
         // As in a snapshot: the log's syncs must not wait behind a whole spare segment.
-        if at.is_multiple_of(writeback::STEP_BYTES) {
+        if at.is_multiple_of(writeback::SMALL_STEP_BYTES) {
             file.wait_for_writeback(at)?;
         }
     }

@@ -40,6 +40,7 @@ pub(crate) const FLAGS: &[(u32, &str)] = &[
     (flag::AMEND, "amend"),
     (flag::SPOT, "spot"),
     (flag::STOCK, "stock"),
+    (flag::COMMISSION_IN_SHARES, "commission_in_shares"),
     (flag::ICEBERG, "iceberg"),
     (flag::TRAILING_STOP, "trailing"),
     (flag::PEGGED, "pegged"),

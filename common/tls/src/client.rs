@@ -60,7 +60,7 @@ pub fn config_trusting(files: &[PathBuf]) -> Result<Arc<ClientConfig>, Error> {
 
 fn config_of(trusted: Vec<CertificateDer<'static>>) -> Result<Arc<ClientConfig>, Error> {
     let verifier = Arc::new(Verifier::new(trusted)?);
-    let builder = ClientConfig::builder().dangerous().with_custom_certificate_verifier(verifier);
+    let builder = crate::client_builder().dangerous().with_custom_certificate_verifier(verifier);
     Ok(Arc::new(builder.with_no_client_auth()))
 }
 

@@ -7,7 +7,6 @@ use std::time::{Duration, SystemTime};
 
 use tokio_rustls::rustls::ServerConfig;
 use tokio_rustls::rustls::client::verify_server_name;
-use tokio_rustls::rustls::crypto::ring;
 use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName};
 use tokio_rustls::rustls::server::ParsedCertificate;
 use tokio_rustls::rustls::sign::{CertifiedKey, SingleCertAndKey};
@@ -43,7 +42,7 @@ impl Identity {
         key_file: &PemFile,
         now: SystemTime,
     ) -> Result<Identity, Error> {
-        let provider = Arc::new(ring::default_provider());
+        let provider = crate::provider();
         let key = provider.key_provider.load_private_key(key_file.key()?).map_err(|_| {
             key_file.error(
                 "the private key is damaged or not supported; use RSA with 2048 to 4096 bits, \
@@ -111,7 +110,7 @@ fn find_by_key(
             let number = position + 1;
             file.error(format!("certificate {number} in it is damaged; copy the whole file again"))
         })?;
-        if parsed.tbs_certificate.subject_public_key_info.to_der().ok() == public_key {
+        if parsed.tbs_certificate().subject_public_key_info().to_der().ok() == public_key {
             return Ok(Some((position, parsed)));
         }
     }
@@ -120,7 +119,7 @@ fn find_by_key(
 
 /// Returns the end of its validity.
 fn check_validity(certificate: &Certificate, now: SystemTime) -> Result<SystemTime, String> {
-    let validity = &certificate.tbs_certificate.validity;
+    let validity = certificate.tbs_certificate().validity();
     let [from, to] = [validity.not_before, validity.not_after]
         .map(|it| SystemTime::UNIX_EPOCH + it.to_unix_duration());
     let clock = format!("or correct this machine's clock, which shows {}", shown(now));
@@ -137,7 +136,7 @@ fn check_validity(certificate: &Certificate, now: SystemTime) -> Result<SystemTi
 }
 
 fn names_of(certificate: &Certificate) -> Vec<String> {
-    let names = certificate.tbs_certificate.get::<SubjectAltName>().ok().flatten();
+    let names = certificate.tbs_certificate().get_extension::<SubjectAltName>().ok().flatten();
     let text = |name: GeneralName| match name {
         GeneralName::DnsName(name) => Some(name.as_str().escape_default().to_string()),
         GeneralName::IpAddress(bytes) => {

@@ -11,6 +11,7 @@ mod identity;
 pub mod java;
 mod local_ca;
 pub mod pem;
+mod provider;
 mod stream;
 #[cfg(test)]
 mod tests;
@@ -20,5 +21,6 @@ pub use certificates::{Certificates, Source};
 pub use error::Error;
 pub use identity::Identity;
 pub use local_ca::{ca_file, copy_local_ca, is_name, server_file, temporary_identity};
+pub use provider::{client_builder, provider};
 pub use stream::Stream;
 pub use tokio_rustls::rustls;

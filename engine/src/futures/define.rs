@@ -8,7 +8,7 @@ use crate::venue::define::is_valid_definition;
 use alloc::boxed::Box;
 use protocol::event::InstrumentDefined;
 use protocol::futures::*;
-use protocol::rules::{DISCOUNT_ASSET, RULES_FUTURES};
+use protocol::rules::DISCOUNT_ASSET;
 use protocol::*;
 
 impl Engine {
@@ -72,14 +72,13 @@ impl Engine {
         define: &DefineContract,
     ) -> Result<AccountId, RejectReason> {
         let DefineContract { definition, contract, insurance, .. } = define;
-        require(self.rules >= RULES_FUTURES, RejectReason::UnknownRules)?;
         let is_valid = is_valid_definition(definition)
             && definition.suits_contract()
             && contract.fault().is_none()
             && definition.quote != contract.margin_asset
             && definition.quote.as_str() != DISCOUNT_ASSET;
         require(is_valid, RejectReason::InvalidDefinition)?;
-        let insurance = self.venue.account_named(insurance).ok_or(RejectReason::UnknownAccount)?;
+        let insurance = self.account_of(insurance)?;
         require(self.are_names_free(definition, contract), RejectReason::AssetMismatch)?;
         self.check_house_account(insurance)?;
         let Some(instrument) = self.venue.instrument_named(&definition.symbol) else {
@@ -190,13 +189,11 @@ impl Engine {
         &self,
         instrument: InstrumentId,
     ) -> Result<&Contract, RejectReason> {
-        require(self.rules >= RULES_FUTURES, RejectReason::UnknownRules)?;
         let market = self.venue.market(instrument);
         market.and_then(|it| it.contract.as_deref()).ok_or(RejectReason::UnknownInstrument)
     }
 
     pub(super) fn check_futures_account(&self, account: AccountId) -> CheckResult {
-        require(self.rules >= RULES_FUTURES, RejectReason::UnknownRules)?;
         require(self.venue.account(account).is_some(), RejectReason::UnknownAccount)
     }
 

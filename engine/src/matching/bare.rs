@@ -3,9 +3,7 @@
 use crate::event_buffer::EventBuffer;
 use crate::matching::book::{Book, crosses};
 use crate::matching::order_index::OrderIndex;
-use crate::matching::slab::{Order, Phase, Slab};
-use crate::order_manager::ledger::Row;
-use crate::order_manager::table::NONE;
+use crate::matching::slab::{EMPTY_ORDER, Order, Slab};
 use protocol::event::{BookChanged, Trade};
 use protocol::*;
 
@@ -140,22 +138,13 @@ impl BareBook {
         };
         if rests && !remaining.is_zero() {
             let index = self.slab.insert(Order {
-                extra: crate::order_manager::table::NONE,
                 id: OrderId(operation.id),
                 price: operation.price,
                 remaining,
                 account: AccountId(1),
                 instrument: INSTRUMENT,
-                owner: 0,
-                paying: Row::NONE,
-                chained: OrderIndex::NONE,
-                queue: NONE,
-                older: OrderIndex::NONE,
-                younger: OrderIndex::NONE,
                 side: operation.side,
-                kind: OrderKind::Limit,
-                phase: Phase::Running,
-                is_touched: false,
+                ..EMPTY_ORDER
             });
             self.rest(index, out);
         }

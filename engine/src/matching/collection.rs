@@ -3,7 +3,7 @@
 use crate::matching::order_index::OrderIndex;
 use alloc::collections::BTreeMap;
 use protocol::event::IndicativeChanged;
-use protocol::{Amount, InstrumentId, OrderId, Price, Side, Stamp};
+use protocol::{Amount, InstrumentId, OrderId, Price, Quantity, Side, Stamp};
 
 /// A published level: its quantity and its number of orders.
 pub(crate) type PublishedLevel = (Amount, u32);
@@ -14,6 +14,8 @@ pub(crate) struct Collection {
     /// Market orders, which wait outside the book.
     pub(crate) buys: BTreeMap<OrderId, OrderIndex>,
     pub(crate) sells: BTreeMap<OrderId, OrderIndex>,
+    /// The quantities that market buys cannot pay for. Empty except during the uncross.
+    pub(crate) unfunded: BTreeMap<OrderId, Quantity>,
     /// The indicative auction result and the levels that were last published.
     pub(crate) indication: IndicativeChanged,
     pub(crate) bids: BTreeMap<Price, PublishedLevel>,
@@ -30,6 +32,7 @@ impl Collection {
         Collection {
             buys: BTreeMap::new(),
             sells: BTreeMap::new(),
+            unfunded: BTreeMap::new(),
             indication: no_indication(instrument),
             bids: BTreeMap::new(),
             asks: BTreeMap::new(),

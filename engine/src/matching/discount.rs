@@ -53,6 +53,10 @@ impl Engine {
         if market.paying_asset(side.opposite()) == asset {
             return Some(Commission { amount, asset, paid_from: None });
         }
+        // The market buys of an uncross may need all the free cash.
+        if market.quote == asset && market.is_collecting() && self.has_stock_auctions(market) {
+            return None;
+        }
         let row = self.ledger.find(account, asset)?;
         let needed = self.bnb_needed_by_taker(account, market, unsettled);
         let spare = self.ledger.entry(row).balance.free - needed;

@@ -318,6 +318,16 @@ impl Market {
             Side::Sell => self.base,
         }
     }
+
+    /// Rounds a number of shares up to the lot size.
+    pub(crate) fn whole_lots_for(&self, shares: Amount) -> Amount {
+        Amount(shares.0.unsigned_abs().next_multiple_of(self.rules.lots.unit().into()) as i128)
+    }
+
+    /// Rounds a number of shares down to the lot size.
+    pub(crate) fn whole_lots_in(&self, shares: Amount) -> Amount {
+        Amount(shares.0 - shares.0 % i128::from(self.rules.lots.unit()))
+    }
 }
 
 impl Market {

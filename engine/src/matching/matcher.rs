@@ -249,7 +249,7 @@ impl Engine {
         }
     }
 
-    /// Executes one trade of an uncross (§11). The newer order is the taker, and both pay the maker rate.
+    /// Executes one trade of an uncross (§11). The newer order is the taker of the trade.
     pub(crate) fn trade_in_auction(
         &mut self,
         buyer: OrderIndex,
@@ -267,6 +267,7 @@ impl Engine {
         let fits = takes(buyer, Side::Buy) && takes(seller, Side::Sell);
         assert!(fits, "an auction at {price} is beyond a limit");
         let quote = notional(price, quantity);
+        self.fund_market_buy(buyer, price, quantity, out);
         self.record_impact((maker, taker), quantity, out);
         self.record_impact((taker, maker), quantity, out);
         let trade = self.emit_trade(matched, quantity, quote, true, out);
@@ -277,8 +278,10 @@ impl Engine {
         });
         let unfilled = &Remaining::Base { remaining: self.orders.get(taker).remaining };
         let unsettled = Unsettled { trade: &trade, taker, unfilled };
-        let taker_commission = self.emit_filled(taker, true, taker_filled, unsettled, out);
-        let maker_commission = self.emit_filled(maker, true, maker_filled, unsettled, out);
+        let [taker_commission, maker_commission] = [(taker, taker_filled), (maker, maker_filled)]
+            .map(|(index, is_filled)| {
+                self.emit_filled(index, self.is_maker_in_auction(index), is_filled, unsettled, out)
+            });
         let parties = [
             Party { index: maker, held: held[0], commission: maker_commission.deducted() },
             Party { index: taker, held: held[1], commission: taker_commission.deducted() },
@@ -294,6 +297,13 @@ impl Engine {
                 self.finish(index, out);
             }
         }
+    }
+
+    /// Both orders of a trade are makers, except a market order of a stock (docs/internals/rules-stocks.md §56).
+    fn is_maker_in_auction(&self, index: OrderIndex) -> bool {
+        let order = self.orders.get(index);
+        let market = self.venue.market(order.instrument).expect("the order's instrument exists");
+        order.kind != OrderKind::Market || !self.has_stock_auctions(market)
     }
 
     /// Applies an execution to an order in an auction, and removes the order from it if it is filled.

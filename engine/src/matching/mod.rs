@@ -19,6 +19,7 @@ mod collection;
 mod discount;
 mod ladder;
 pub(crate) mod market;
+mod market_buys;
 pub(crate) mod matcher;
 pub(crate) mod order_index;
 mod phases;

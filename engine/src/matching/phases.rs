@@ -15,7 +15,7 @@ use alloc::boxed::Box;
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use core::cmp::Reverse;
-use protocol::command::{ClientOrderId, SetInstrumentStatus};
+use protocol::command::SetInstrumentStatus;
 use protocol::event::*;
 use protocol::trading_day::TradingDay;
 use protocol::*;
@@ -102,7 +102,7 @@ impl Market {
         if let Some(collection) = &self.collection {
             let order = |index: &OrderIndex| orders.get(*index);
             interest.market_bids = (collection.buys.values())
-                .map(|index| (order(index).price, order(index).remaining.into()))
+                .map(|index| (order(index).price, self.auction_quantity(order(index)).into()))
                 .collect();
             interest.market_asks =
                 collection.sells.values().map(|index| Amount::from(order(index).remaining)).sum();
@@ -182,8 +182,7 @@ impl Engine {
         set: &SetInstrumentStatus,
         out: &mut EventBuffer,
     ) -> CheckResult {
-        let named = self.venue.instrument_named(&set.symbol);
-        let instrument = named.ok_or(RejectReason::UnknownInstrument)?;
+        let instrument = self.instrument_of(&set.symbol)?;
         if set.status == InstrumentStatus::VolatilityAuction {
             return Err(RejectReason::InvalidDefinition);
         }
@@ -283,7 +282,9 @@ impl Engine {
     /// Publishes the auction's indicative result and levels, if they have changed.
     fn refresh(&mut self, instrument: InstrumentId, out: &mut EventBuffer) {
         let Some(collection) = &self.venue.market_mut(instrument).collection else { return };
-        let is_stale = collection.is_stale;
+        // New rules or a new definition can change the prices that market buys accept.
+        let is_stale = collection.is_stale
+            || (!collection.buys.is_empty() && self.rules >= rules::RULES_STOCK_AUCTIONS);
         // A synthetic book moves without any order, so its auction is never up to date.
         let synthetic = self.synthetic_book_in_auction(instrument);
         if !is_stale && synthetic.is_none() {
@@ -321,6 +322,11 @@ impl Engine {
     /// Executes the collected orders at one price, and returns it; 0 if nothing trades.
     pub(crate) fn uncross(&mut self, instrument: InstrumentId, out: &mut EventBuffer) -> Price {
         let synthetic = self.synthetic_book_in_auction(instrument);
+        self.release_market_buys(instrument, out);
+        self.limit_market_buys(instrument, |engine| {
+            let (interest, source) = engine.auction_interest(instrument);
+            interest.result_with(&source).clearing
+        });
         let (interest, source) = self.auction_interest(instrument);
         let AuctionResult { mut clearing, from_book } = interest.result_with(&source);
         let mut makers = Vec::new();
@@ -328,7 +334,11 @@ impl Engine {
             && !self.place_synthetic_levels(instrument, &source, price, &mut makers, out)
         {
             // The mirror lacks the funds for some levels, so they take no part.
-            clearing = self.venue.market_mut(instrument).interest(&self.orders).clearing();
+            let without_source = |engine: &Engine| {
+                engine.venue.market(instrument)?.interest(&engine.orders).clearing()
+            };
+            self.limit_market_buys(instrument, without_source);
+            clearing = without_source(self);
         } else {
             self.use_recorded_volume(instrument, from_book.into_iter().sum());
         }
@@ -347,15 +357,7 @@ impl Engine {
         self.trade_paired_volume(instrument, price, out);
         self.cancel_synthetic_makers(instrument, &makers, out);
         self.fill_rest_of_market_orders(instrument, out);
-        let market = self.venue.market_mut(instrument);
-        let collection = market.collection.as_ref().expect("an instrument that collects");
-        let unfilled: Vec<OrderIndex> =
-            collection.buys.values().chain(collection.sells.values()).copied().collect();
-        for index in unfilled {
-            let (status, reason) = (OrderStatus::Expired, CloseReason::NoLiquidity);
-            let held = self.orders.held(index);
-            self.close(index, held, status, reason, ClientOrderId::EMPTY, out);
-        }
+        self.expire_market_orders(instrument, out);
         let market = self.venue.market_mut(instrument);
         let collection = market.collection.take().expect("an instrument that collects");
         for (side, published) in [(Side::Buy, &collection.bids), (Side::Sell, &collection.asks)] {
@@ -371,6 +373,22 @@ impl Engine {
         price
     }
 
+    fn expire_market_orders(&mut self, instrument: InstrumentId, out: &mut EventBuffer) {
+        let market = self.venue.market_mut(instrument);
+        let collection = market.collection.as_ref().expect("an instrument that collects");
+        let unfilled: Vec<OrderIndex> =
+            collection.buys.values().chain(collection.sells.values()).copied().collect();
+        for index in unfilled {
+            let funded = self.venue.market_mut(instrument).auction_quantity(self.orders.get(index));
+            let reason = if funded.is_zero() {
+                CloseReason::InsufficientBalance
+            } else {
+                CloseReason::NoLiquidity
+            };
+            self.expire(index, reason, out);
+        }
+    }
+
     /// Matches buyers with sellers, market orders first, until the quantity is executed.
     fn execute_at(&mut self, instrument: InstrumentId, clearing: Clearing, out: &mut EventBuffer) {
         let mut left = clearing.quantity();
@@ -384,7 +402,8 @@ impl Engine {
             for index in [buying, selling] {
                 self.expire_other_of_pair(index, out);
             }
-            let remaining = |index| self.orders.get(index).remaining;
+            let market = self.venue.market(instrument).expect("the instrument exists");
+            let remaining = |index| market.auction_quantity(self.orders.get(index));
             let both = remaining(buying).min(remaining(selling));
             let quantity = match u64::try_from(left.0) {
                 Ok(left) => both.min(Quantity(left)),
@@ -428,14 +447,15 @@ impl Engine {
             Side::Buy => collection.buys.values().copied().collect(),
             Side::Sell => collection.sells.values().copied().collect(),
         };
-        beside.retain(|index| limit(index) >= price);
+        let quantity_of = |index: OrderIndex| market.auction_quantity(self.orders.get(index));
+        beside.retain(|index| limit(index) >= price && !quantity_of(*index).is_zero());
         // The sort is stable, so orders with the same limit stay in id order.
         beside.sort_by_key(|index| Reverse(limit(index)));
         let mut beside = beside.into_iter().peekable();
         let mut takers = Vec::new();
         let mut rest = quantity;
         let mut take = |index: OrderIndex| {
-            rest -= self.orders.get(index).remaining.into();
+            rest -= quantity_of(index).into();
             takers.push(index);
             rest > Amount::ZERO
         };

@@ -12,7 +12,7 @@ use crate::matching::order_index::OrderIndex;
 use crate::matching::slab::share;
 use protocol::command::{COMMISSION_RATE_MAX, OrderRequest, SetCommissionAsset};
 use protocol::event::{CommissionAssetSet, Trade};
-use protocol::rules::RULES_STOCK_EXCHANGE;
+use protocol::rules::RULES_STOCK_COMMISSION;
 use protocol::*;
 
 record! { 0x0325, length 12,
@@ -29,17 +29,23 @@ impl Engine {
         set: &SetCommissionAsset,
         out: &mut EventBuffer,
     ) -> CheckResult {
-        require(self.rules >= RULES_STOCK_EXCHANGE, RejectReason::UnknownRules)?;
         require(set.is_quote != self.venue.charges_in_quote, RejectReason::NoChange)?;
         self.venue.charges_in_quote = set.is_quote;
         out.emit(CommissionAssetSet { is_quote: set.is_quote });
         Ok(())
     }
 
+    #[inline(always)]
+    pub(crate) fn charges_in_quote(&self, market: &Market) -> bool {
+        self.venue.charges_in_quote
+            || (market.definition().pays_commission_in_cash()
+                && self.rules >= RULES_STOCK_COMMISSION)
+    }
+
     /// The rate that a new order reserves. `None` if it pays in the asset that it receives.
     #[inline]
     pub(crate) fn rate_to_reserve(&self, request: &OrderRequest, market: &Market) -> Option<u32> {
-        if !self.venue.charges_in_quote || request.side == Side::Sell {
+        if request.side == Side::Sell || !self.charges_in_quote(market) {
             return None;
         }
         let rates = self.venue.rates_of(request.account, market);

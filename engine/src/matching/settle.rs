@@ -83,8 +83,10 @@ impl Engine {
         if let Some(commission) = self.charge_in_quote(index, rate, unsettled.trade) {
             return Some(commission);
         }
-        let account = self.orders.get(index).account;
-        if !self.venue.accounts[account.0 as usize].burns_bnb || self.venue.charges_in_quote {
+        let order = self.orders.get(index);
+        let market = self.venue.market(order.instrument).expect("the instrument exists");
+        if !self.venue.accounts[order.account.0 as usize].burns_bnb || self.charges_in_quote(market)
+        {
             return None;
         }
         self.charge_in_bnb(index, rate, unsettled)

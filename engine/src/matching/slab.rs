@@ -121,7 +121,7 @@ pub(crate) fn share(amount: Amount, rate: u32) -> Amount {
     }
 }
 
-const EMPTY_ORDER: Order = Order {
+pub(super) const EMPTY_ORDER: Order = Order {
     extra: crate::order_manager::table::NONE,
     id: OrderId::NONE,
     price: Price::ZERO,

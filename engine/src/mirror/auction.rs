@@ -17,6 +17,9 @@ impl Engine {
     pub(crate) fn auction_interest(&self, instrument: InstrumentId) -> (Interest, SourceLevels) {
         let market = self.venue.market(instrument).expect("the instrument exists");
         let mut interest = market.interest(&self.orders);
+        if self.has_stock_auctions(market) {
+            interest.market_bids.iter_mut().for_each(|(upper, _)| *upper = Price::MAX);
+        }
         let source = if self.is_recorded_stock(market) {
             market.recorded_levels(&mut interest)
         } else {

@@ -26,14 +26,14 @@ pub(super) struct MirrorUpdater<'a> {
 
 impl Engine {
     pub(crate) fn set_mirror(&mut self, set: &SetMirror, out: &mut EventBuffer) -> CheckResult {
-        let named = self.venue.instrument_named(&set.symbol);
-        let (instrument, policy) = (named.ok_or(RejectReason::UnknownInstrument)?, set.policy);
+        let instrument = self.instrument_of(&set.symbol)?;
+        let policy = set.policy;
         require(policy.is_valid(), RejectReason::InvalidDefinition)?;
         if set.account.is_empty() {
             self.mirror_updater(instrument, out)?.end();
             return Ok(());
         }
-        let account = self.venue.account_named(&set.account).ok_or(RejectReason::UnknownAccount)?;
+        let account = self.account_of(&set.account)?;
         let is_contract = self.venue.market_mut(instrument).contract.is_some();
         if is_contract {
             require(!policy.withdrawn_status.is_auction(), RejectReason::InvalidDefinition)?;
@@ -63,8 +63,7 @@ impl Engine {
         withdraw: &WithdrawMirror,
         out: &mut EventBuffer,
     ) -> CheckResult {
-        let named = self.venue.instrument_named(&withdraw.symbol);
-        let instrument = named.ok_or(RejectReason::UnknownInstrument)?;
+        let instrument = self.instrument_of(&withdraw.symbol)?;
         self.mirror_updater(instrument, out)?.withdraw(withdraw.reason, withdraw.keeps_orders);
         Ok(())
     }
@@ -108,7 +107,6 @@ impl Engine {
         set: &SetSourcePosition,
         out: &mut EventBuffer,
     ) -> CheckResult {
-        require(self.rules >= rules::RULES_SOURCE_POSITION, RejectReason::UnknownRules)?;
         let SetSourcePosition { instrument, position, .. } = *set;
         self.mirror_updater(instrument, out)?.mirror_mut().position = Some(position);
         out.emit(SourcePositionSet { instrument, position });

@@ -65,7 +65,6 @@ impl Engine {
     }
 
     fn loaded(&mut self, instrument: InstrumentId) -> Option<&mut MirroredMarket> {
-        self.venue.market(instrument)?;
-        self.venue.market_mut(instrument).mirror.as_deref_mut()
+        self.venue.find_market_mut(instrument)?.mirror.as_deref_mut()
     }
 }

@@ -9,7 +9,7 @@ use crate::engine::{CheckResult, Engine, PriceStage, require};
 use crate::event_buffer::EventBuffer;
 use crate::futures::mark_path::MarkPath;
 use protocol::mirror::{CrossingPolicy, ImpactPolicy};
-use protocol::rules::{RULES_NO_TOUCH_FILLS, RULES_RECORDED_VOLUME, RULES_SYNTHETIC_BOOK};
+use protocol::rules::{RULES_NO_TOUCH_FILLS, RULES_RECORDED_VOLUME};
 use protocol::synthetic::*;
 use protocol::*;
 
@@ -31,7 +31,6 @@ struct PointPlayer<'a> {
 
 impl Engine {
     pub(crate) fn play_trades(&mut self, play: &PlayTrades, out: &mut EventBuffer) -> CheckResult {
-        require(self.rules >= RULES_SYNTHETIC_BOOK, RejectReason::UnknownRules)?;
         let latest = self.now.0.saturating_add(AHEAD_MAX_NS);
         let is_valid = |it: &SourcePoint| {
             it.price.is_valid() && it.quantity.is_valid() && it.stamp.0 <= latest
@@ -85,7 +84,6 @@ impl Engine {
         skip: &SkipTradeIds,
         out: &mut EventBuffer,
     ) -> CheckResult {
-        require(self.rules >= RULES_SYNTHETIC_BOOK, RejectReason::UnknownRules)?;
         let SkipTradeIds { instrument, count, .. } = *skip;
         require(self.venue.mirrored.contains(&instrument), RejectReason::UnknownInstrument)?;
         let counters = &mut self.venue.market_mut(instrument).counters;
@@ -194,7 +192,7 @@ impl<'a> PointPlayer<'a> {
             }
         }
         let follows = point.is_trade || point.is_continuous;
-        self.run_orders_at(Some(point.price).filter(|_| follows), mark, point);
+        self.run_orders_at(follows.then_some(point.price), mark, point);
     }
 
     /// The taker's side that decides where a spread of one tick lies. The trades inside a candle have invented sides,

@@ -119,12 +119,14 @@ impl MirrorUpdater<'_> {
         let Order { side, price: limit, remaining, account, .. } = *self.engine.orders.get(index);
         let book = self.engine.current_synthetic_book(self.market());
         let (price, shown) = book.levels(side.opposite()).next()?;
-        let quantity = remaining.min(shown);
         let can_trade = crosses(side, limit, price)
-            && !notional(price, quantity).is_zero()
             && account != self.mirror().account
             && !self.engine.orders.cold(index).time_in_force.is_for_auction();
         if !can_trade {
+            return None;
+        }
+        let quantity = self.engine.limit_to_funds(index, price, remaining.min(shown));
+        if notional(price, quantity).is_zero() {
             return None;
         }
         let key = SourceKey { side: side.opposite(), price, order: 0 };

@@ -33,7 +33,7 @@ impl MirrorUpdater<'_> {
                 self.record_traded(key, filled);
             }
             rest = rest.saturating_sub(filled.0);
-            last_price = Some(price).filter(|_| !filled.is_zero()).or(last_price);
+            last_price = (!filled.is_zero()).then_some(price).or(last_price);
             if is_mirrored && key.order != 0 {
                 // The source reports its own trade for each later order that it reaches.
                 break;

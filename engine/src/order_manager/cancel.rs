@@ -83,12 +83,7 @@ impl Engine {
         out: &mut EventBuffer,
     ) -> CheckResult {
         let CancelAllOrders { account, instrument, .. } = *cancel;
-        if self.venue.market(instrument).is_none() {
-            return Err(RejectReason::UnknownInstrument);
-        }
-        if self.venue.account(account).is_none() {
-            return Err(RejectReason::UnknownAccount);
-        }
+        self.check_known(account, instrument)?;
         let owner = self.orders.find_owner(Owner { account, instrument });
         let indexes = owner.map(|owner| self.orders.of_owner(owner)).unwrap_or_default();
         if indexes.is_empty() {
@@ -108,7 +103,6 @@ impl Engine {
     ) -> CheckResult {
         let MassCancel { account, instrument, cause, .. } = *cancel;
         if cause == MassCancelCause::Client {
-            require(self.rules >= rules::RULES_FIX, RejectReason::UnknownRules)?;
             require(account != AccountId::NONE, RejectReason::UnknownAccount)?;
         }
         if account != AccountId::NONE && self.venue.account(account).is_none() {
@@ -127,7 +121,6 @@ impl Engine {
         out: &mut EventBuffer,
     ) -> CheckResult {
         let CancelProtectedOrders { account, first, last, .. } = *cancel;
-        require(self.rules >= rules::RULES_TRADING_DAYS, RejectReason::UnknownRules)?;
         require(self.venue.account(account).is_some(), RejectReason::UnknownAccount)?;
         let spot_markets = self.venue.markets.iter().filter(|market| market.contract.is_none());
         let mut orders: Vec<OrderId> = spot_markets
@@ -220,23 +213,18 @@ impl Engine {
     #[cold]
     #[inline(never)]
     fn not_found_reason(&self, account: AccountId, instrument: InstrumentId) -> RejectReason {
-        if self.venue.market(instrument).is_none() {
-            RejectReason::UnknownInstrument
-        } else if self.venue.account(account).is_none() {
-            RejectReason::UnknownAccount
-        } else {
-            RejectReason::UnknownOrder
-        }
+        self.check_known(account, instrument).err().unwrap_or(RejectReason::UnknownOrder)
+    }
+
+    #[inline(always)]
+    pub(super) fn check_known(&self, account: AccountId, instrument: InstrumentId) -> CheckResult {
+        require(self.venue.market(instrument).is_some(), RejectReason::UnknownInstrument)?;
+        require(self.venue.account(account).is_some(), RejectReason::UnknownAccount)
     }
 
     pub(crate) fn find_order(&self, key: OrderKey<'_>) -> Result<OrderIndex, RejectReason> {
         let OrderKey { account, instrument, order, client_order_id } = key;
-        if self.venue.market(instrument).is_none() {
-            return Err(RejectReason::UnknownInstrument);
-        }
-        if self.venue.account(account).is_none() {
-            return Err(RejectReason::UnknownAccount);
-        }
+        self.check_known(account, instrument)?;
         if order == OrderId::NONE {
             return match client_order_id.is_empty() {
                 true => None,

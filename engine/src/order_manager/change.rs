@@ -94,7 +94,7 @@ impl Engine {
         }
         let market = self.venue.market(new.instrument).expect("the instrument was checked");
         match self.check_state::<true>(&draft, owner, market) {
-            Ok(checked) => self.place(&draft, checked, out),
+            Ok(checked) => self.place_any(&draft, checked, out),
             Err(reason) => {
                 out.emit(CommandRefused { part: CommandPart::New, reason });
                 if canceled.is_ok() && self.rules >= rules::RULES_BNB {
@@ -116,17 +116,28 @@ impl Engine {
             client_order_id: &amend.client_order_id,
         })?;
         self.check_amend(index, amend)?;
+        self.amend(index, amend.quantity, amend.new_client_order_id, out);
+        Ok(())
+    }
+
+    /// Reduces an order to this total quantity, and gives it this client order id.
+    pub(crate) fn amend(
+        &mut self,
+        index: OrderIndex,
+        quantity: Quantity,
+        name: ClientOrderId,
+        out: &mut EventBuffer,
+    ) {
         // Amending one of a pair amends both (order_amend_keep_priority.md).
         let other = self.other_of_pair(index);
-        let mut amended = self.reduce_to(index, amend.quantity);
-        let other = other.map(|other| self.reduce_to(other, amend.quantity));
-        self.rename(index, amend.new_client_order_id);
-        amended.client_order_id_after = amend.new_client_order_id;
+        let mut amended = self.reduce_to(index, quantity);
+        let other = other.map(|other| self.reduce_to(other, quantity));
+        self.rename(index, name);
+        amended.client_order_id_after = name;
         self.emit_amended(&amended, out);
         if let Some(other) = other.filter(|other| self.orders.find(other.id) == Some(other.index)) {
             self.emit_amended(&other, out);
         }
-        Ok(())
     }
 
     /// Gives the order a client order id, and reserves the one that it had (docs/internals/rules.md §14).
@@ -217,6 +228,7 @@ impl Engine {
         let left = shown.min(remaining);
         if let Some(extra) = self.orders.extra_mut(index) {
             extra.shown = left;
+            self.recount_order(index);
         }
         let level = match phase {
             Phase::Resting => {
@@ -376,6 +388,9 @@ impl Engine {
             let level = self.rest(index);
             self.venue.market_mut(instrument).emit_level(side, level, out);
         }
+        if !IS_PLAIN {
+            self.recount_if_open(order);
+        }
     }
 
     #[inline(always)]
@@ -458,6 +473,7 @@ impl Engine {
         let order = PlannedOrder {
             account,
             side,
+            kind,
             price: own_price(kind, price, self.orders.cold(index).stop_price),
             quantity,
             is_immediate: false,

@@ -119,13 +119,14 @@ impl Engine {
         Ok(())
     }
 
-    /// Sets the upper price that a market buy needs in an auction (§11).
+    /// Sets the price at which a market buy holds funds in an auction: its upper price (§11), or a stock's last (§56).
     #[inline]
     pub(crate) fn limit_market_price(&self, draft: &mut Draft<'_>, market: &Market) -> CheckResult {
         if draft.is_market_in_auction(market.rules.status) && draft.request.side == Side::Buy {
             let daily = self.highest_price_of_day(market);
             let upper = market.upper_price(draft.request.time_in_force, daily, self.now);
-            draft.price = upper.ok_or(RejectReason::NoUpperPrice)?;
+            let last = market.last_price().filter(|_| self.has_stock_auctions(market));
+            draft.price = last.or(upper).ok_or(RejectReason::NoUpperPrice)?;
         }
         Ok(())
     }

@@ -123,7 +123,11 @@ impl Engine {
     #[inline]
     pub(crate) fn remove_order(&mut self, index: OrderIndex) {
         let Order { account, kind, .. } = *self.orders.get(index);
-        let terms = self.orders.extra(index).map_or(OrderTerms::NONE, |extra| extra.terms);
+        let mut terms = OrderTerms::NONE;
+        if let Some(extra) = self.orders.extra(index) {
+            terms = extra.terms;
+            self.uncount_order(index);
+        }
         if self.closed_client_ids.is_enabled() {
             self.reserve_client_id(index);
         }

@@ -2,6 +2,7 @@
 
 use crate::engine::{CheckResult, Engine, require};
 use crate::event_buffer::EventBuffer;
+use crate::matching::market::Market;
 use crate::matching::order_index::OrderIndex;
 use crate::matching::slab::{Order, Phase};
 use crate::order_manager::closed_client_ids::ClientIdKey;
@@ -149,20 +150,30 @@ impl Engine {
     ) -> Result<Amount, RejectReason> {
         let market = self.venue.market(new.instrument).expect("the instrument was checked");
         let working = if new.kind == OrderListKind::Oco { drafts } else { &drafts[..1] };
-        let holder = self.larger_need(&working[0], &working[working.len() - 1]);
-        let funds = self.check_funds(holder, owner, market)?;
+        let loan = self.check_shared_funds(working, owner, market).map_err(|(_, reason)| reason)?;
         for draft in working {
             self.check_triggers(draft, market)?;
         }
-        Ok(funds.loan)
+        Ok(loan)
     }
 
-    /// Returns the order that needs more funds; the first if both need the same.
-    fn larger_need<'d, 'r>(&self, first: &'d Draft<'r>, second: &'d Draft<'r>) -> &'d Draft<'r> {
-        match self.need_of(second) > self.need_of(first) {
-            true => second,
-            false => first,
+    /// Checks the funds of one order, or of a pair, and returns the loan. The error identifies the failing order.
+    fn check_shared_funds(
+        &self,
+        drafts: &[Draft<'_>],
+        owner: Option<u32>,
+        market: &Market,
+    ) -> Result<Amount, (usize, RejectReason)> {
+        let check =
+            |at: usize| self.check_funds(&drafts[at], owner, market).map_err(|reason| (at, reason));
+        let [first, second] = drafts else { return Ok(check(0)?.loan) };
+        let holder = usize::from(self.need_of(second) > self.need_of(first));
+        let funds = check(holder)?;
+        // The other order can need more margin: a stop that buys holds nothing.
+        if self.rules >= rules::RULES_BROKER_MARGIN {
+            check(1 - holder)?;
         }
+        Ok(funds.loan)
     }
 
     fn place_list(
@@ -182,14 +193,9 @@ impl Engine {
             next = next.next();
             *order = next;
         }
-        out.emit(OrderListAccepted {
-            list,
-            account,
-            instrument,
-            kind,
-            list_client_order_id,
-            orders,
-        });
+        let accepted =
+            OrderListAccepted { list, account, instrument, kind, list_client_order_id, orders };
+        out.emit(accepted);
         let owner = owner.unwrap_or_else(|| self.add_owner(Owner { account, instrument }));
         let mut indexes = [OrderIndex::NONE; LISTED_ORDERS_MAX];
         for (index, draft) in indexes.iter_mut().zip(drafts) {
@@ -204,16 +210,7 @@ impl Engine {
             OrderListKind::Oco => Stage::Pair,
             _ => Stage::Working,
         };
-        self.lists.insert(OrderList {
-            id: list,
-            account,
-            instrument,
-            kind,
-            client_order_id: list_client_order_id,
-            orders,
-            stage,
-            holder: OrderId::NONE,
-        });
+        self.lists.insert(OrderList::new(accepted, stage, OrderId::NONE));
         if kind == OrderListKind::Oco {
             self.begin_pair(list, [indexes[0], indexes[1]], out);
         } else {
@@ -490,14 +487,9 @@ impl Engine {
         }
         let mut loan = Amount::ZERO;
         if !list.kind.pays() {
-            let at = match drafts {
-                [first, second] => usize::from(self.need_of(second) > self.need_of(first)),
-                _ => 0,
-            };
             let owner = Owner { account: list.account, instrument: list.instrument };
             let owner = self.orders.find_owner(owner);
-            loan =
-                self.check_funds(&drafts[at], owner, market).map_err(|reason| (at, reason))?.loan;
+            loan = self.check_shared_funds(drafts, owner, market)?;
         }
         for (at, draft) in drafts.iter().enumerate() {
             self.check_triggers(draft, market).map_err(|reason| (at, reason))?;
@@ -555,8 +547,7 @@ impl Engine {
         out: &mut EventBuffer,
     ) -> CheckResult {
         let CancelOrderList { account, instrument, list, .. } = *cancel;
-        require(self.venue.market(instrument).is_some(), RejectReason::UnknownInstrument)?;
-        require(self.venue.account(account).is_some(), RejectReason::UnknownAccount)?;
+        self.check_known(account, instrument)?;
         let name = &cancel.list_client_order_id;
         let found = match list {
             OrderListId::NONE => self.lists.find_by_client_id(account, instrument, name),

@@ -158,6 +158,7 @@ impl Engine {
         let order = PlannedOrder {
             account: new.account,
             side: new.side,
+            kind: new.kind,
             price: own_price(new.kind, draft.price, new.stop_price),
             quantity,
             is_immediate: is_immediate || (new.kind == OrderKind::Limit && cannot_rest),
@@ -183,6 +184,7 @@ impl Engine {
         let order = PlannedOrder {
             account,
             side,
+            kind,
             price,
             quantity: remaining,
             is_immediate: !kind.is_limit(),

@@ -21,6 +21,8 @@ impl Engine {
 
     #[cold]
     fn update_extra_hold(&mut self, index: OrderIndex, held: Amount) -> bool {
+        // What changes an order's hold also changes the margin that it needs.
+        self.recount_order(index);
         let holder = self.holder_of(index);
         let held = if holder == index { held } else { self.orders.held(holder) };
         self.move_hold(holder, held, self.required_hold(holder))

@@ -48,6 +48,19 @@ pub(crate) struct OrderList {
 }
 
 impl OrderList {
+    pub(crate) fn new(accepted: OrderListAccepted, stage: Stage, holder: OrderId) -> OrderList {
+        OrderList {
+            id: accepted.list,
+            account: accepted.account,
+            instrument: accepted.instrument,
+            kind: accepted.kind,
+            client_order_id: accepted.list_client_order_id,
+            orders: accepted.orders,
+            stage,
+            holder,
+        }
+    }
+
     /// The orders that wait for the working one.
     pub(crate) fn pending(&self) -> &[OrderId] {
         match self.kind.has_working_order() {

@@ -9,11 +9,10 @@ use crate::order_manager::cancel::OrderKey;
 use crate::order_manager::change::Replacement;
 use crate::order_manager::check::would_trigger;
 use crate::order_manager::draft::Draft;
-use crate::order_manager::extra::Extra;
 use protocol::command::*;
 use protocol::event::{OrderDetailsChanged, OrderRenamed};
 use protocol::instrument::flag;
-use protocol::rules::{RULES_FIX, RULES_STOCK_OPERATIONS};
+use protocol::rules::RULES_STOCK_OPERATIONS;
 use protocol::*;
 
 /// The way in which an accepted change is made.
@@ -105,8 +104,7 @@ impl Engine {
         if new == old {
             return;
         }
-        let Order { id: order, account, instrument, kind, side, price, .. } =
-            *self.orders.get(index);
+        let Order { id: order, account, instrument, kind, side, .. } = *self.orders.get(index);
         let Conditions { stop_price, time_in_force, details } = new;
         if stop_price != old.stop_price {
             self.short_sales.forget_valuation(account, instrument);
@@ -118,12 +116,10 @@ impl Engine {
         cold.stop_price = stop_price;
         cold.time_in_force = time_in_force;
         if details != old.details {
-            if self.orders.extra(index).is_none() {
-                let extra = Extra::new(OrderTerms::NONE, OrderListId::NONE, price);
-                self.orders.add_extra(index, Extra { held: self.orders.held(index), ..extra });
-            }
+            self.orders.ensure_extra(index);
             self.orders.set_details(index, &details);
         }
+        self.recount_order(index);
         out.emit(OrderDetailsChanged {
             order,
             account,
@@ -140,7 +136,6 @@ impl Engine {
         conditions: Option<Conditions>,
     ) -> Result<(OrderIndex, Modification), RejectReason> {
         let ModifyOrder { account, instrument, order, price, quantity, .. } = *modify;
-        require(self.rules >= RULES_FIX, RejectReason::UnknownRules)?;
         let flags = self.check_identity(account, instrument)?.rules.flags;
         let client_order_id = &modify.client_order_id;
         let index = self.find_order(OrderKey { account, instrument, order, client_order_id })?;

@@ -12,9 +12,9 @@ use crate::paged::Paged;
 use crate::prefetch::prefetch;
 use alloc::vec::Vec;
 use core::ops::Range;
-use protocol::command::{ClientOrderId, OrderDetails, OrderRequest};
+use protocol::command::{ClientOrderId, OrderDetails, OrderRequest, OrderTerms};
 use protocol::{
-    AccountId, Amount, InstrumentId, OrderId, OrderKind, OrderStatus, Price, Quantity,
+    AccountId, Amount, InstrumentId, OrderId, OrderKind, OrderListId, OrderStatus, Price, Quantity,
     QuantityUnit, Side, Stamp, StpMode, TimeInForce,
 };
 
@@ -444,6 +444,13 @@ impl Orders {
         let owner = order.owner;
         if extra.is_iceberg() {
             self.owners[owner as usize].icebergs += 1;
+        }
+    }
+
+    pub(crate) fn ensure_extra(&mut self, index: OrderIndex) {
+        if self.extra(index).is_none() {
+            let extra = Extra::new(OrderTerms::NONE, OrderListId::NONE, self.get(index).price);
+            self.add_extra(index, Extra { held: self.held(index), ..extra });
         }
     }
 

@@ -30,8 +30,8 @@ impl Engine {
     pub(crate) fn new_order(&mut self, new: &NewOrder, out: &mut EventBuffer) -> CheckResult {
         let draft = Draft::new(&new.request, OrderTerms::NONE);
         if !new.dry_run
-            && !self.venue.charges_in_quote
             && let Some(market) = self.venue.market(new.request.instrument)
+            && !self.charges_in_quote(market)
             && is_usual(&draft, market)
             && !self.may_sell_short(new.request.account)
         {
@@ -87,7 +87,7 @@ impl Engine {
         self.venue.market_mut(instrument).define(&relaxed);
         let checked = self.check(&mut draft);
         self.venue.market_mut(instrument).define(&definition);
-        self.place(&draft, checked?, out);
+        self.place_any(&draft, checked?, out);
         Ok(())
     }
 
@@ -105,7 +105,7 @@ impl Engine {
             return self.test_order(&mut draft, out);
         }
         let checked = self.check(&mut draft)?;
-        self.place(&draft, checked, out);
+        self.place_any(&draft, checked, out);
         Ok(())
     }
 
@@ -120,14 +120,21 @@ impl Engine {
         Ok(())
     }
 
-    /// Places an order that has passed its checks.
+    /// Places an order that has passed its checks, also a short seller's.
     #[inline(always)]
-    pub(crate) fn place(
+    pub(crate) fn place_any(
         &mut self,
         draft: &Draft<'_>,
         checked: CheckedOrder,
         out: &mut EventBuffer,
     ) {
+        let order = self.last_order.next();
+        self.place(draft, checked, out);
+        self.recount_if_open(order);
+    }
+
+    #[inline(always)]
+    fn place(&mut self, draft: &Draft<'_>, checked: CheckedOrder, out: &mut EventBuffer) {
         let request = draft.request;
         let loan = checked.funds.loan;
         self.lend_for_order(request.account, request.instrument, request.side, loan, out);
@@ -293,6 +300,7 @@ impl Engine {
     pub(crate) fn begin(&mut self, index: OrderIndex, out: &mut EventBuffer) {
         let Order { id, instrument, kind, phase, .. } = *self.orders.get(index);
         assert!(phase == Phase::Running, "order {id} begins, but is {phase:?}");
+        self.recount_order(index);
         if kind.is_contingent() {
             self.wait(index);
         } else if self.orders.cold(index).time_in_force == TimeInForce::AtClose {

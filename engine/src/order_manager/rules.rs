@@ -1,7 +1,7 @@
 //! An instrument's definition, precomputed for order checks: limits, and step sizes that need no division.
 
 use crate::matching::reference::DailyRange;
-use crate::order_manager::divisor::Divisor;
+use crate::order_manager::divisor::{Divisor, gcd};
 use protocol::instrument::{LotSize, PriceFilter, filter};
 use protocol::{InstrumentDefinition, InstrumentStatus, Price, Quantity, TimeInForce};
 
@@ -61,10 +61,7 @@ impl Grid {
     /// Returns the largest quantity up to this one that fits both grids, ignoring their minimums.
     pub(crate) fn round_down_to_both(&self, other: &Grid, quantity: Quantity) -> Quantity {
         let most = quantity.0.min(self.max).min(other.max);
-        let (mut divisor, mut rest) = (self.unit(), other.unit());
-        while rest != 0 {
-            (divisor, rest) = (rest, divisor % rest);
-        }
+        let divisor = gcd(self.unit(), other.unit());
         let unit = (self.unit() / divisor).saturating_mul(other.unit());
         Quantity(most - most % unit)
     }

@@ -35,8 +35,7 @@ impl Engine {
         if self.venue.transfers.get(&command.transfer).is_some() {
             return Err(RejectReason::DuplicateTransfer);
         }
-        let named = self.venue.account_named(&command.account);
-        let account = named.ok_or(RejectReason::UnknownAccount)?;
+        let account = self.account_of(&command.account)?;
         let asset = self.venue.asset_named(&command.asset).ok_or(RejectReason::UnknownAsset)?;
         if command.amount <= Amount::ZERO || command.amount > Amount::MAX {
             return Err(RejectReason::InvalidAmount);

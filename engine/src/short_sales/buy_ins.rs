@@ -2,13 +2,7 @@
 
 use crate::engine::{EVENTS_PER_COMMAND_MAX, Engine};
 use crate::event_buffer::EventBuffer;
-use crate::matching::market::Market;
-use crate::matching::plan::Remaining;
-use crate::matching::slab::with_commission;
-use crate::order_manager::draft::Draft;
 use crate::order_manager::ledger::{Entry, Row};
-use crate::order_manager::orders::Owner;
-use alloc::format;
 use alloc::vec::Vec;
 use protocol::command::*;
 use protocol::mirror::UpdateMirror;
@@ -21,14 +15,14 @@ impl Engine {
     /// Runs after the consequences of a command that is no order. `before` is the buffer's count at its start.
     #[inline(never)]
     pub(crate) fn enforce_margins(&mut self, kind: u16, before: u32, out: &mut EventBuffer) {
-        if self.short_sales.loans.is_empty() {
+        if self.short_sales.loans.is_empty() && self.short_sales.calls.is_empty() {
             self.short_sales.due_for_check.clear();
             return;
         }
         self.check_maintenance_margins(out);
         self.repay_loans(out);
         // A recorded market may have no tick for hours, so a buy-in must not miss the prices of its source.
-        let tries_buy_ins = matches!(
+        let may_trade = matches!(
             kind,
             Tick::KIND
                 | PlayTrades::KIND
@@ -38,9 +32,14 @@ impl Engine {
                 | LiftHalt::KIND
                 | SetInstrumentStatus::KIND
         );
-        if !tries_buy_ins || self.venue.is_killed {
-            return;
+        if may_trade && !self.venue.is_killed {
+            self.place_buy_ins(before, out);
+            self.close_called_positions(before, out);
         }
+        self.end_met_calls(out);
+    }
+
+    fn place_buy_ins(&mut self, before: u32, out: &mut EventBuffer) {
         for key in Vec::from_iter(self.short_sales.buy_ins.keys().copied()) {
             if out.count().wrapping_sub(before) > EVENTS_PER_COMMAND_MAX {
                 break;
@@ -76,106 +75,48 @@ impl Engine {
     }
 
     /// Returns `None` if the stock takes no market order now, or has nothing to buy.
-    fn place_buy_in(&mut self, mut buy_in: BuyInSet, out: &mut EventBuffer) -> Option<()> {
-        let BuyInSet { account, instrument, .. } = buy_in;
+    pub(super) fn place_buy_in(
+        &mut self,
+        mut buy_in: BuyInSet,
+        out: &mut EventBuffer,
+    ) -> Option<()> {
+        let BuyInSet { account, instrument, short_max, .. } = buy_in;
         let market = self.venue.market(instrument).expect("the stock exists");
-        if !market.rules.status.accepts_orders() {
-            return None;
-        }
-        let owner = self.orders.find_owner(Owner { account, instrument });
-        let request = self.buy_in_request(&buy_in, owner, market);
-        let mut draft = Draft::new(&request, OrderTerms::NONE);
-        draft.reserved_rate = self.rate_to_reserve(&request, market);
-        let needed = if market.rules.status.is_auction() {
-            self.limit_market_price(&mut draft, market).ok()?;
-            self.need_of(&draft)
-        } else {
-            let plan = self.plan(&request, Remaining::Base { remaining: request.quantity });
-            with_commission(plan.pays, draft.reserved_rate)
-        };
-        let loan = (needed - self.ledger.balance(account, market.quote).free).max(Amount::ZERO);
-        if needed.is_zero() || !self.can_issue(market.quote, loan) {
-            return None;
-        }
+        let lacking = self.short_quantity(account, market.base) - short_max;
+        assert!(lacking > Amount::ZERO, "{buy_in:?} is complete");
+        let quantity = market.whole_lots_for(lacking);
+        let request = self.forced_order(account, instrument, Side::Buy, quantity, BUY_IN_PREFIX);
+        let (draft, loan) = self.check_forced_order(&request)?;
         buy_in.order = self.last_order.next();
         self.short_sales.buy_ins.insert((account, market.base), buy_in);
         out.emit(buy_in);
-        self.lend_for_order(account, instrument, Side::Buy, loan, out);
-        self.short_sales.forget_valuation(account, instrument);
-        let index = self.accept(&draft, owner, OrderListId::NONE, out);
-        self.hold_and_begin(index, out);
+        self.place_forced_order(&draft, loan, out);
         Some(())
-    }
-
-    fn buy_in_request(
-        &self,
-        buy_in: &BuyInSet,
-        owner: Option<u32>,
-        market: &Market,
-    ) -> OrderRequest {
-        let BuyInSet { account, instrument, short_max, .. } = *buy_in;
-        let lacking = self.short_quantity(account, market.base) - short_max;
-        assert!(lacking > Amount::ZERO, "{buy_in:?} is complete");
-        let whole_lots = lacking.0.unsigned_abs().next_multiple_of(market.rules.lots.unit().into());
-        let mut names = (self.last_order.next().0..).map(|number| {
-            Text::new(&format!("{BUY_IN_PREFIX}{number}")).expect("it has at most 27 bytes")
-        });
-        // The account can have given an open order such a name.
-        let is_free = |name: &ClientOrderId| {
-            owner.is_none_or(|owner| self.orders.find_by_client_id(owner, name).is_none())
-        };
-        OrderRequest {
-            account,
-            instrument,
-            side: Side::Buy,
-            kind: OrderKind::Market,
-            quantity: Quantity(whole_lots.min(Quantity::MAX.0.into()) as u64),
-            client_order_id: names.find(is_free).expect("an account has fewer orders than names"),
-            ..OrderRequest::EMPTY
-        }
     }
 
     pub(super) fn end_completed_buy_in(&mut self, row: Row, out: &mut EventBuffer) {
         let Entry { account, asset, .. } = *self.ledger.entry(row);
-        let Some(buy_in) = self.short_sales.buy_ins.get(&(account, asset)).copied() else { return };
-        if self.short_quantity(account, asset) > buy_in.short_max {
-            return;
+        let Some(buy_in) = self.short_sales.buy_ins.get(&(account, asset)) else { return };
+        if self.short_quantity(account, asset) <= buy_in.short_max {
+            self.end_buy_in(account, asset, out);
         }
-        self.short_sales.buy_ins.remove(&(account, asset));
+    }
+
+    pub(super) fn end_buy_in(
+        &mut self,
+        account: AccountId,
+        shares: AssetId,
+        out: &mut EventBuffer,
+    ) {
+        let buy_in = self.short_sales.buy_ins.remove(&(account, shares)).expect("it is pending");
         if let Some(index) = self.orders.find(buy_in.order) {
             self.expire(index, CloseReason::Exchange, out);
         }
         out.emit(BuyInEnded { account, instrument: buy_in.instrument });
     }
 
-    /// Expires an owner's orders of one side or of both, by id, except a buy-in.
-    pub(super) fn expire_own_orders(
-        &mut self,
-        owner: Option<u32>,
-        side: Option<Side>,
-        reason: CloseReason,
-        out: &mut EventBuffer,
-    ) {
-        let Some(owner) = owner else { return };
-        let Entry { account, asset, .. } = *self.ledger.entry(self.orders.owned(owner).base);
-        let buy_in = self.short_sales.buy_ins.get(&(account, asset)).map(|buy_in| buy_in.order);
-        let mut expiring = Vec::new();
-        for index in self.orders.iter_of_owner(owner) {
-            let order = self.orders.get(index);
-            if side.is_none_or(|side| side == order.side) && Some(order.id) != buy_in {
-                expiring.push(order.id);
-            }
-        }
-        for order in expiring {
-            // It may have closed with another order of its list.
-            if let Some(index) = self.orders.find(order) {
-                self.expire(index, reason, out);
-            }
-        }
-    }
-
     /// The shares that the account has borrowed and sold; 0 if it is not short.
-    pub(super) fn short_quantity(&self, account: AccountId, shares: AssetId) -> Amount {
-        (-self.ledger.entry_or_empty(account, shares).net()).max(Amount::ZERO)
+    pub(crate) fn short_quantity(&self, account: AccountId, shares: AssetId) -> Amount {
+        self.closable(account, shares, Side::Buy)
     }
 }

@@ -44,8 +44,7 @@ impl Engine {
         let shares = self.venue.market_mut(instrument).base;
         let mut borrowers = self.short_sales.borrowers_of(shares);
         if !recall.account.is_empty() {
-            let named = self.venue.account_named(&recall.account);
-            let account = named.ok_or(RejectReason::UnknownAccount)?;
+            let account = self.account_of(&recall.account)?;
             borrowers.retain(|borrower| *borrower == account);
         }
         require(!borrowers.is_empty(), RejectReason::NoLoan)?;
@@ -56,7 +55,7 @@ impl Engine {
             let allowed = earlier.map_or(borrowed, |buy_in| buy_in.short_max);
             let recalled = if recall.quantity.is_zero() { allowed } else { recall.quantity.into() };
             let owner = self.orders.find_owner(Owner { account, instrument });
-            self.expire_own_orders(owner, Some(Side::Sell), CloseReason::Recall, out);
+            self.withdraw_orders(owner, Some(Side::Sell), CloseReason::Recall, out);
             let short_max = (allowed - recalled).max(Amount::ZERO);
             self.demand_buy_in(account, instrument, short_max, BuyInCause::Recall, out);
         }
@@ -64,7 +63,7 @@ impl Engine {
     }
 
     pub(crate) fn set_loan(&mut self, set: &SetLoan, out: &mut EventBuffer) -> CheckResult {
-        let account = self.venue.account_named(&set.account).ok_or(RejectReason::UnknownAccount)?;
+        let account = self.account_of(&set.account)?;
         let asset = self.venue.asset_named(&set.asset).ok_or(RejectReason::UnknownAsset)?;
         require(self.may_sell_short(account), RejectReason::NoShortSales)?;
         require(self.is_lendable(asset), RejectReason::NotAStock)?;
@@ -85,12 +84,13 @@ impl Engine {
         stocks.any(|market| market.base == asset || market.quote == asset)
     }
 
-    /// An account keeps its permission to sell short until it has repaid everything.
+    /// An account keeps its permission to sell short until it has repaid everything and met its margin calls.
     pub(crate) fn check_loans_allow(&self, account: AccountId, permissions: u8) -> CheckResult {
         let keeps_permission = permissions & account_permission::SHORT_SALES != 0;
         let mut loans = self.short_sales.loans.values();
         let has_loan = loans.any(|loans| loans.borrowers.contains(&account));
-        require(keeps_permission || !has_loan, RejectReason::HasLoan)
+        let is_called = self.short_sales.calls.keys().any(|(called, _)| *called == account);
+        require(keeps_permission || !(has_loan || is_called), RejectReason::HasLoan)
     }
 
     fn stock_named(&mut self, symbol: &Symbol) -> Result<InstrumentId, RejectReason> {

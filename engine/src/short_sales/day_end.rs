@@ -1,10 +1,10 @@
-//! The end of a stock's day: borrow fees and margin calls (docs/internals/rules-short-sales.md §54).
+//! The end of a stock's day: borrow fees, and whose margin is due (docs/internals/rules-short-sales.md §54).
 
 use crate::engine::Engine;
 use crate::event_buffer::EventBuffer;
 use crate::order_manager::risk::day_of;
 use alloc::vec::Vec;
-use protocol::short_sales::{BorrowFeeCharged, BuyInCause, MarginCalled, StockPosition};
+use protocol::short_sales::{BorrowFeeCharged, StockPosition};
 use protocol::*;
 
 impl Engine {
@@ -66,28 +66,5 @@ impl Engine {
         let row = self.ledger.row(account, asset);
         self.credit(row, -fee, out);
         self.track_stock(account, asset);
-    }
-
-    pub(super) fn check_maintenance_margins(&mut self, out: &mut EventBuffer) {
-        for (account, asset) in core::mem::take(&mut self.short_sales.due_for_check) {
-            let margin = self.stock_margin(account, asset);
-            let equity = margin.equity();
-            let required = margin.maintenance_margin(&self.short_sales.rates);
-            if equity < required {
-                out.emit(MarginCalled { account, asset, equity, required });
-                self.call_margin(account, asset, out);
-            }
-        }
-    }
-
-    fn call_margin(&mut self, account: AccountId, currency: AssetId, out: &mut EventBuffer) {
-        for stock in self.short_sales.stocks_of(account).to_vec() {
-            if self.venue.market_mut(stock.instrument).quote != currency {
-                continue;
-            }
-            self.expire_own_orders(stock.owner, None, CloseReason::MarginCall, out);
-            let cause = BuyInCause::MarginCall;
-            self.demand_buy_in(account, stock.instrument, Amount::ZERO, cause, out);
-        }
     }
 }

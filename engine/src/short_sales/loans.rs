@@ -7,6 +7,7 @@ use crate::matching::market::Market;
 use crate::order_manager::ledger::{Entry, Row};
 use alloc::vec::Vec;
 use protocol::command::account_permission;
+use protocol::rules::RULES_BROKER_MARGIN;
 use protocol::short_sales::{LoanCause, LoanChanged, StockPosition};
 use protocol::*;
 
@@ -39,7 +40,7 @@ impl Engine {
         if order.side == Side::Sell {
             let is_lent = loan.is_zero() || self.can_lend_shares(order, loan, market);
             require(is_lent, RejectReason::NotBorrowable)?;
-        } else if !is_cover(order, &position) || !self.can_issue(asset, loan) {
+        } else if !self.may_borrow_cash(order, &position) || !self.can_issue(asset, loan) {
             // Borrowed cash can be free until the command ends.
             let own_cash = (balance.free - borrowed).max(Amount::ZERO);
             require(needed <= own_cash, RejectReason::InsufficientBalance)?;
@@ -48,6 +49,13 @@ impl Engine {
             self.check_initial_margin(order, position, market)?;
         }
         Ok(loan)
+    }
+
+    fn may_borrow_cash(&self, buy: &PlannedOrder, position: &StockPosition) -> bool {
+        if self.rules >= RULES_BROKER_MARGIN {
+            return self.leaves_no_larger(buy, position);
+        }
+        self.quantity_beside(buy, position) + buy.quantity.into() <= position.closable(Side::Buy)
     }
 
     fn can_lend_shares(&self, order: &PlannedOrder, loan: Amount, market: &Market) -> bool {
@@ -157,10 +165,4 @@ impl Engine {
         }
         entry
     }
-}
-
-/// Whether a buy can only close a short position. Open orders do not matter to one that trades at once.
-fn is_cover(order: &PlannedOrder, position: &StockPosition) -> bool {
-    let others = if order.is_immediate { Amount::ZERO } else { position.buys.quantity };
-    others + order.quantity.into() <= position.closable(Side::Buy)
 }

@@ -4,12 +4,11 @@ use super::state::{AccountStock, Valuation};
 use crate::engine::{CheckResult, Engine, require};
 use crate::matching::market::Market;
 use crate::matching::order_index::OrderIndex;
-use crate::matching::slab::Phase;
 use crate::order_manager::ledger::Entry;
-use crate::order_manager::lists::Stage;
 use protocol::command::OrderRequest;
 use protocol::futures::mul_div;
-use protocol::short_sales::{StockMargin, StockPosition, own_price};
+use protocol::rules::RULES_BROKER_MARGIN;
+use protocol::short_sales::{OrderGroup, StockMargin, StockPosition, own_price};
 use protocol::*;
 
 /// A new order, or the new form of an open one.
@@ -17,6 +16,7 @@ use protocol::*;
 pub(crate) struct PlannedOrder {
     pub(crate) account: AccountId,
     pub(crate) side: Side,
+    pub(crate) kind: OrderKind,
     /// Its [`own_price`].
     pub(crate) price: Price,
     pub(crate) quantity: Quantity,
@@ -36,17 +36,42 @@ impl Engine {
         mut position: StockPosition,
         market: &Market,
     ) -> CheckResult {
-        // The open orders may protect the same position, as a stop does. An order that trades at once cannot add to them.
-        let open = position.open_orders(order.side).quantity;
-        let others = if order.is_immediate { Amount::ZERO } else { open };
-        if others.max(order.quantity.into()) <= position.closable(order.side) {
+        if self.leaves_no_larger(order, &position) {
             return Ok(());
         }
-        position.add_order(order.side, order.price, order.quantity);
+        position.add_order(order.side, self.order_group(order.kind), order.price, order.quantity);
         let mut margin = self.margin_without(order.account, market.quote, market.id);
         margin.add(&position);
         let is_covered = margin.equity() >= margin.initial_margin(&self.short_sales.rates);
         require(is_covered, RejectReason::InitialMargin)
+    }
+
+    pub(super) fn leaves_no_larger(&self, order: &PlannedOrder, position: &StockPosition) -> bool {
+        let closable = position.closable(order.side);
+        let others = self.quantity_beside(order, position);
+        if self.rules < RULES_BROKER_MARGIN {
+            return others.max(order.quantity.into()) <= closable;
+        }
+        let quantity = Amount::from(order.quantity);
+        let open = OrderGroup::ALL.map(|group| position.open_orders(order.side, group).quantity);
+        let closes_at_most = others + quantity <= closable;
+        let waits_to_reverse = open[OrderGroup::Market as usize] > closable;
+        if closes_at_most && (order.is_immediate || !waits_to_reverse) {
+            return true;
+        }
+        // An order that rests could fill when the position has changed, so only these may reverse it.
+        let may_reverse = order.is_immediate || order.kind == OrderKind::Market;
+        // After a reversal, every other order of its side adds to the new position.
+        let all = quantity + open.into_iter().sum();
+        (may_reverse || closes_at_most) && all <= closable + closable
+    }
+
+    /// The quantity of the open orders that count together with this one. None do if it trades at once.
+    pub(super) fn quantity_beside(&self, order: &PlannedOrder, position: &StockPosition) -> Amount {
+        if order.is_immediate {
+            return Amount::ZERO;
+        }
+        position.open_orders(order.side, self.order_group(order.kind)).quantity
     }
 
     /// The margin of an account that may sell short, with a new order on a stock.
@@ -58,7 +83,7 @@ impl Engine {
         };
         let price = own_price(request.kind, request.price, request.stop_price);
         let mut position = self.stock_position(request.account, market, OrderIndex::NONE);
-        position.add_order(request.side, price, quantity);
+        position.add_order(request.side, self.order_group(request.kind), price, quantity);
         let mut margin = self.margin_without(request.account, market.quote, market.id);
         margin.add(&position);
         Some(margin)
@@ -133,21 +158,15 @@ impl Engine {
         let price = market.last_price().unwrap_or_default();
         let mut position = StockPosition::new(self.ledger.entry(stock.shares).net(), price);
         let Some(owner) = stock.owner else { return position };
-        for index in self.orders.iter_of_owner(owner) {
-            let order = self.orders.get(index);
-            // A pending order is checked when it is activated, and only one order of a pair can trade.
-            if index == left_out || order.phase == Phase::Pending || self.is_second_of_pair(index) {
-                continue;
+        if let Some(counted) = self.short_sales.counted.get(&owner) {
+            counted.fill_in(&mut position, left_out);
+        } else if self.rules < RULES_BROKER_MARGIN {
+            let others = self.orders.iter_of_owner(owner).filter(|index| *index != left_out);
+            for order in others.filter_map(|index| self.counted_order(index)) {
+                position.add_order(order.side, order.group, order.price, order.remaining);
             }
-            let price = own_price(order.kind, order.price, self.orders.cold(index).stop_price);
-            position.add_order(order.side, price, order.remaining);
         }
         position
-    }
-
-    fn is_second_of_pair(&self, index: OrderIndex) -> bool {
-        let id = self.orders.get(index).id;
-        self.list_of(index).is_some_and(|list| list.stage == Stage::Pair && list.pair()[1] == id)
     }
 
     /// What may leave the free balance of an account that may sell short.

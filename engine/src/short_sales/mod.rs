@@ -4,9 +4,13 @@
 
 mod buy_ins;
 mod commands;
+mod counted_orders;
+mod counting;
 mod day_end;
+mod forced_orders;
 mod loans;
 pub(crate) mod margin;
+mod margin_calls;
 mod snapshot;
 pub(crate) mod state;
 mod stocks;

@@ -2,13 +2,13 @@
 
 use super::state::{AccountStock, Valuation};
 use crate::engine::Engine;
-use crate::event_buffer::EventBuffer;
 use crate::matching::market::Market;
 use crate::order_manager::ledger::Entry;
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
 use protocol::record::encode;
+use protocol::rules::RULES_BROKER_MARGIN;
 use protocol::short_sales::*;
 use protocol::*;
 
@@ -31,10 +31,12 @@ impl Market {
 }
 
 impl Engine {
-    /// Emits the rates and the terms that are not the default ones.
-    pub(crate) fn describe_lending(&self, out: &mut EventBuffer) {
-        self.changed_margin_rates().into_iter().for_each(|set| out.emit(set));
-        self.venue.markets.iter().filter_map(Market::lending_terms).for_each(|set| out.emit(set));
+    /// Encodes the rates and the terms that are not the default ones.
+    pub(crate) fn describe_lending(&self, out: &mut Vec<u8>) {
+        self.changed_margin_rates().into_iter().for_each(|set| encode(&set, out));
+        for set in self.venue.markets.iter().filter_map(Market::lending_terms) {
+            encode(&set, out);
+        }
     }
 
     /// Appends the events that give a read model the loans and the buy-ins of this state.
@@ -60,16 +62,21 @@ impl Engine {
         (rates != MarginRates::default()).then_some(MarginRatesSet { rates })
     }
 
-    /// Saves the rates and the buy-ins. Terms are saved with their instruments, and loans with their balances.
+    /// Saves the rates, the buy-ins and the margin calls. Terms are saved with their instruments, and loans with their balances.
     pub(crate) fn save_short_sales(&self, out: &mut Vec<u8>) {
         self.changed_margin_rates().iter().for_each(|set| encode(set, out));
         self.short_sales.buy_ins.values().for_each(|buy_in| encode(buy_in, out));
+        self.short_sales.calls.values().for_each(|call| encode(call, out));
     }
 
     pub(crate) fn is_short_sale_record(view: &RecordView<'_>) -> bool {
         matches!(
             view.kind,
-            MarginRatesSet::KIND | LendingTermsSet::KIND | LoanChanged::KIND | BuyInSet::KIND
+            MarginRatesSet::KIND
+                | LendingTermsSet::KIND
+                | LoanChanged::KIND
+                | BuyInSet::KIND
+                | MarginCalled::KIND
         )
     }
 
@@ -91,11 +98,14 @@ impl Engine {
         }
         if view.is::<LendingTermsSet>() {
             let LendingTermsSet { instrument, terms } = view.decode()?;
-            if self.venue.market(instrument).is_none() {
-                return Ok(false);
-            }
-            self.venue.market_mut(instrument).lending = terms;
+            let Some(market) = self.venue.find_market_mut(instrument) else { return Ok(false) };
+            market.lending = terms;
             return Ok(terms.borrowable.is_valid());
+        }
+        if view.is::<MarginCalled>() {
+            let call: MarginCalled = view.decode()?;
+            let is_new = self.short_sales.calls.insert((call.account, call.asset), call).is_none();
+            return Ok(is_new && self.may_sell_short(call.account));
         }
         let buy_in: BuyInSet = view.decode()?;
         let Some(market) = self.venue.market(buy_in.instrument) else { return Ok(false) };
@@ -135,6 +145,11 @@ impl Engine {
             };
             if !stocks.iter().map(describe).eq(self.find_stocks(*account).iter().map(describe)) {
                 return Err(format!("the list of stocks of account {account} is outdated"));
+            }
+            let mut owners = stocks.iter().filter_map(|stock| stock.owner);
+            if self.rules >= RULES_BROKER_MARGIN && !owners.all(|owner| self.has_counted_all(owner))
+            {
+                return Err(format!("the sums of the orders of account {account} are outdated"));
             }
         }
         Ok(())

@@ -1,10 +1,11 @@
 //! The state of short sales. The debts themselves are in the ledger, and each stock's terms in its market.
 
+use super::counted_orders::CountedOrders;
 use crate::order_manager::ledger::Row;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
 use core::cell::Cell;
-use protocol::short_sales::{BuyInSet, MarginRates};
+use protocol::short_sales::{BuyInSet, MarginCalled, MarginRates};
 use protocol::{AccountId, Amount, AssetId, InstrumentId, Price};
 
 #[derive(Debug, Default)]
@@ -12,6 +13,8 @@ pub(crate) struct ShortSales {
     pub(crate) rates: MarginRates,
     /// By account, and by the asset of the stock's shares.
     pub(super) buy_ins: BTreeMap<(AccountId, AssetId), BuyInSet>,
+    /// The pending margin calls, by account and currency.
+    pub(super) calls: BTreeMap<(AccountId, AssetId), MarginCalled>,
     /// The accounts whose maintenance margin is due, each with a currency. Empty between commands.
     pub(super) due_for_check: BTreeSet<(AccountId, AssetId)>,
     /// Derived from the definitions: the stock of each asset that is the shares of one.
@@ -20,6 +23,8 @@ pub(crate) struct ShortSales {
     pub(super) loans: BTreeMap<AssetId, Loans>,
     /// Derived from the ledger: the stocks of each account that may sell short, by instrument.
     pub(super) stocks: BTreeMap<AccountId, Vec<AccountStock>>,
+    /// Derived from the orders of those stocks, by owner. Empty under rules 21, which visit the orders.
+    pub(super) counted: BTreeMap<u32, CountedOrders>,
 }
 
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -59,6 +64,10 @@ impl ShortSales {
 
     pub(super) fn stocks_of(&self, account: AccountId) -> &[AccountStock] {
         self.stocks.get(&account).map_or(&[], Vec::as_slice)
+    }
+
+    pub(super) fn owners_of(&self, account: AccountId) -> Vec<u32> {
+        self.stocks_of(account).iter().filter_map(|stock| stock.owner).collect()
     }
 
     /// Drops the cached valuation of a position, whose orders are about to change.

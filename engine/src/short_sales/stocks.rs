@@ -61,13 +61,14 @@ impl Engine {
         }
     }
 
-    /// Finds all stocks anew, after a load or after an instrument has changed its kind.
+    /// Finds all stocks anew, after a load, new rules, or after an instrument has changed its kind.
     pub(crate) fn classify_all_instruments(&mut self) {
         self.short_sales.stock_by_shares.clear();
         self.short_sales.stocks.clear();
         for instrument in 1..=self.venue.markets.len() as u32 {
             self.classify_instrument(InstrumentId(instrument));
         }
+        self.short_sales.counted.clear();
         for account in 1..self.venue.accounts.len() as u32 {
             self.track_account(AccountId(account));
         }
@@ -78,12 +79,16 @@ impl Engine {
         require(self.short_sales.loans.is_empty(), RejectReason::HasLoan)
     }
 
-    /// Builds or drops the account's list of stocks, as its permission asks.
+    /// Builds or drops the account's list of stocks and the sums of its orders, as its permission asks.
     pub(crate) fn track_account(&mut self, account: AccountId) {
+        for owner in self.short_sales.owners_of(account) {
+            self.short_sales.counted.remove(&owner);
+        }
         if self.may_sell_short(account) {
             self.short_sales.stocks.insert(account, self.find_stocks(account));
         } else {
             self.short_sales.stocks.remove(&account);
         }
+        self.count_orders_of(account);
     }
 }

@@ -72,6 +72,19 @@ impl DeferredRecords {
         }
         Ok(())
     }
+
+    /// Passes each record to `load`, which returns `None` if it contradicts earlier ones.
+    fn load_each<R: Record>(
+        &self,
+        bytes: &[u8],
+        mut load: impl FnMut(&R) -> Option<()>,
+    ) -> Result<(), LoadError> {
+        self.in_batches(bytes, |batch| {
+            batch.iter().try_for_each(|(offset, record)| {
+                load(record).ok_or(LoadError::Inconsistent { offset: *offset })
+            })
+        })
+    }
 }
 
 impl Engine {
@@ -112,21 +125,9 @@ impl Engine {
         }
         engine.begin_day();
         engine.load_orders(bytes, &orders, &extras)?;
-        terms.in_batches(bytes, |batch| {
-            batch.iter().try_for_each(|(offset, set)| {
-                engine.load_contract_terms(set).ok_or(LoadError::Inconsistent { offset: *offset })
-            })
-        })?;
-        reserved_rates.in_batches(bytes, |batch| {
-            batch.iter().try_for_each(|(offset, state)| {
-                engine.load_reserved_rate(state).ok_or(LoadError::Inconsistent { offset: *offset })
-            })
-        })?;
-        details.in_batches(bytes, |batch| {
-            batch.iter().try_for_each(|(offset, set)| {
-                engine.load_details(set).ok_or(LoadError::Inconsistent { offset: *offset })
-            })
-        })?;
+        terms.load_each(bytes, |set| engine.load_contract_terms(set))?;
+        reserved_rates.load_each(bytes, |state| engine.load_reserved_rate(state))?;
+        details.load_each(bytes, |set| engine.load_details(set))?;
         times.in_batches(bytes, |batch| engine.load_times(batch))?;
         engine.classify_all_instruments();
         engine.check_all_invariants().map_err(|what| LoadError::Unsound { what })?;
@@ -168,7 +169,6 @@ impl Engine {
             return Ok(self.gateways.get_mut(node, slot).map(|held| held.keys_seen = sequence));
         } else if view.is::<FixLogonState>() {
             self.fix_connections.record_logon(view.decode()?);
-            return Ok(Some(()));
         } else if view.is::<FixConnectionState>() {
             return Ok(self.fix_connections.restore(view.decode()?));
         } else if view.is::<KeysChangedState>() {
@@ -184,10 +184,8 @@ impl Engine {
             return Ok(self.load_instrument(&view.decode()?));
         } else if view.is::<MinuteState>() {
             let MinuteState { instrument, minute, quote, quantity } = view.decode()?;
-            if self.venue.market(instrument).is_none() {
-                return Ok(None);
-            }
-            let minutes = &mut self.venue.market_mut(instrument).average.minutes;
+            let Some(market) = self.venue.find_market_mut(instrument) else { return Ok(None) };
+            let minutes = &mut market.average.minutes;
             if minutes.back().is_some_and(|last| last.minute >= minute) {
                 return Ok(None);
             }
@@ -240,8 +238,7 @@ impl Engine {
             venue.accounts.get_mut(account.0 as usize).map(|it| it.burns_bnb = is_enabled)
         } else if view.is::<SyntheticHistorySet>() {
             let set: SyntheticHistorySet = view.decode()?;
-            let known = venue.market(set.instrument).is_some();
-            known.then(|| venue.market_mut(set.instrument).history = Some(Box::new(set)))
+            venue.find_market_mut(set.instrument).map(|market| market.history = Some(Box::new(set)))
         } else if view.is::<price_model::PriceModelSet>() {
             let set: price_model::PriceModelSet = view.decode()?;
             let fits = venue.market(set.instrument).is_some() && set.model.is_valid();
@@ -261,65 +258,47 @@ impl Engine {
 
     /// Loads trading rules, risk limits and order lists. Returns `Ok(None)` if a record contradicts earlier ones.
     fn load_regulation(&mut self, view: &RecordView<'_>) -> Result<Option<()>, LoadError> {
-        let knows_account = |engine: &Engine, account| engine.venue.account(account).is_some();
-        let knows = |engine: &Engine, instrument| engine.venue.market(instrument).is_some();
-        let known = if view.is::<TradingRulesSet>() {
+        if view.is::<TradingRulesSet>() {
             let TradingRulesSet { instrument, rules } = view.decode()?;
-            let known = knows(self, instrument);
-            if known {
-                self.venue.market_mut(instrument).set_trading_rules(rules);
-            }
-            known
+            let Some(market) = self.venue.find_market_mut(instrument) else { return Ok(None) };
+            market.set_trading_rules(rules);
         } else if view.is::<CalendarSet>() {
             let CalendarSet { instrument, entries } = view.decode()?;
-            self.load_calendar(instrument, TradingCalendar::weekly_in_utc(entries))
+            return Ok(self.load_calendar(instrument, TradingCalendar::weekly_in_utc(entries)));
         } else if view.is::<TradingCalendarSet>() {
             let TradingCalendarSet { instrument, calendar } = view.decode()?;
-            self.load_calendar(instrument, calendar)
+            return Ok(self.load_calendar(instrument, calendar));
         } else if view.is::<TradingDaySet>() {
-            self.load_day(&view.decode()?)
+            return Ok(self.load_day(&view.decode()?));
         } else if view.is::<event::CommissionAssetSet>() {
             self.venue.charges_in_quote = view.decode::<event::CommissionAssetSet>()?.is_quote;
-            true
         } else if view.is::<BucketState>() {
             let BucketState { instrument, open, count, sum } = view.decode()?;
-            let known = knows(self, instrument);
-            if known {
-                let sum = sum.0.unsigned_abs();
-                let buckets = &mut self.venue.market_mut(instrument).buckets.buckets;
-                if buckets.back().is_some_and(|last| last.open >= open) {
-                    return Ok(None);
-                }
-                buckets.push_back(Bucket { open, count, sum });
+            let Some(market) = self.venue.find_market_mut(instrument) else { return Ok(None) };
+            let buckets = &mut market.buckets.buckets;
+            if buckets.back().is_some_and(|last| last.open >= open) {
+                return Ok(None);
             }
-            known
+            buckets.push_back(Bucket { open, count, sum: sum.0.unsigned_abs() });
         } else if view.is::<CollectionState>() {
             let CollectionState { indication, until } = view.decode()?;
             let instrument = indication.instrument;
-            let known = knows(self, instrument);
-            if known {
-                let collection = self.venue.market_mut(instrument).collect();
-                (collection.indication, collection.until) = (indication, until);
-                self.venue.collecting.insert(instrument);
-            }
-            known
+            let Some(market) = self.venue.find_market_mut(instrument) else { return Ok(None) };
+            let collection = market.collect();
+            (collection.indication, collection.until) = (indication, until);
+            self.venue.collecting.insert(instrument);
         } else if view.is::<ToldLevelState>() {
             let ToldLevelState { instrument, side, price, quantity, orders } = view.decode()?;
-            let known =
-                knows(self, instrument) && self.venue.market_mut(instrument).is_collecting();
-            if known {
-                let collection = self.venue.market_mut(instrument).collect();
-                let levels = match side {
-                    Side::Buy => &mut collection.bids,
-                    Side::Sell => &mut collection.asks,
-                };
-                levels.insert(price, (quantity, orders));
-            }
-            known
+            let Some(market) = self.venue.find_market_mut(instrument) else { return Ok(None) };
+            let Some(collection) = &mut market.collection else { return Ok(None) };
+            let levels = match side {
+                Side::Buy => &mut collection.bids,
+                Side::Sell => &mut collection.asks,
+            };
+            levels.insert(price, (quantity, orders));
         } else if view.is::<RiskLimitsSet>() {
             let RiskLimitsSet { account, instrument, limits } = view.decode()?;
             self.venue.risk.entries.insert((account, instrument), limits);
-            true
         } else if view.is::<KillSwitchSet>() {
             let KillSwitchSet { account, engaged } = view.decode()?;
             match self.venue.accounts.get_mut(account.0 as usize) {
@@ -327,66 +306,50 @@ impl Engine {
                 Some(account) => account.is_killed = engaged,
                 None => return Ok(None),
             }
-            true
         } else if view.is::<DayTradedState>() {
             let DayTradedState { account, instrument, day, quantity } = view.decode()?;
-            let has_days =
-                self.venue.market(instrument).is_some_and(|market| market.day().is_some());
+            let Some(market) = self.venue.market(instrument) else { return Ok(None) };
+            let has_days = market.day().is_some();
             let today = if has_days { DailyVolume::TRADING_DAY } else { day_of(self.now) };
-            let known = day == today && knows(self, instrument) && knows_account(self, account);
-            if known {
-                let owner = Owner { account, instrument };
-                let found = self.orders.find_owner(owner);
-                let owner = found.unwrap_or_else(|| self.add_owner(owner));
-                self.orders.owned_mut(owner).traded = DailyVolume { day, quantity };
+            if day != today || self.venue.account(account).is_none() {
+                return Ok(None);
             }
-            known
+            let owner = Owner { account, instrument };
+            let owner = self.orders.find_owner(owner).unwrap_or_else(|| self.add_owner(owner));
+            self.orders.owned_mut(owner).traded = DailyVolume { day, quantity };
         } else {
             let OrderListState { accepted, stage, holder } = view.decode()?;
             let OrderListAccepted { account, instrument, list_client_order_id, .. } = accepted;
             let namesake = self.lists.find_by_client_id(account, instrument, &list_client_order_id);
             let is_new = namesake.is_none() && self.lists.get(accepted.list).is_none();
-            let known = is_new && knows(self, instrument) && knows_account(self, account);
-            if known {
-                self.lists.insert(OrderList {
-                    id: accepted.list,
-                    account: accepted.account,
-                    instrument: accepted.instrument,
-                    kind: accepted.kind,
-                    client_order_id: accepted.list_client_order_id,
-                    orders: accepted.orders,
-                    stage,
-                    holder,
-                });
+            let known =
+                self.venue.market(instrument).is_some() && self.venue.account(account).is_some();
+            if !is_new || !known {
+                return Ok(None);
             }
-            known
-        };
-        Ok(known.then_some(()))
-    }
-
-    /// Returns false if the calendar or its instrument is impossible.
-    fn load_calendar(&mut self, instrument: InstrumentId, calendar: TradingCalendar) -> bool {
-        if self.venue.market(instrument).is_none() || !calendar.is_valid() {
-            return false;
+            self.lists.insert(OrderList::new(accepted, stage, holder));
         }
-        self.venue.market_mut(instrument).calendar = Some(Box::new(calendar));
-        self.venue.scheduled.insert(instrument);
-        true
+        Ok(Some(()))
     }
 
-    /// Returns false if the day is impossible for its instrument.
-    fn load_day(&mut self, &TradingDaySet { instrument, day }: &TradingDaySet) -> bool {
-        let Some(market) = self.venue.market(instrument) else { return false };
+    /// Returns `None` if the calendar or its instrument is impossible.
+    fn load_calendar(&mut self, instrument: InstrumentId, calendar: TradingCalendar) -> Option<()> {
+        let market = self.venue.find_market_mut(instrument).filter(|_| calendar.is_valid())?;
+        market.calendar = Some(Box::new(calendar));
+        self.venue.scheduled.insert(instrument);
+        Some(())
+    }
+
+    /// Returns `None` if the day is impossible for its instrument.
+    fn load_day(&mut self, &TradingDaySet { instrument, day }: &TradingDaySet) -> Option<()> {
+        let market = self.venue.find_market_mut(instrument)?;
         let fits = market.calendar().has_day_ends()
             && day.status() == market.rules.status
             && (day.needs_auction || !day.is_halted)
             && day.lowest_price <= day.highest_price
             && day.lowest_price.is_zero() == day.highest_price.is_zero()
             && day.highest_price.is_valid();
-        if fits {
-            self.venue.market_mut(instrument).set_day(day);
-        }
-        fits
+        fits.then(|| market.set_day(day))
     }
 
     fn load_details(&mut self, set: &OrderDetailsSet) -> Option<()> {

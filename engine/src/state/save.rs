@@ -16,11 +16,7 @@ use crate::state::snapshot::*;
 use crate::venue::key_changes::KeysSeenState;
 use crate::venue::reference_data::Venue;
 use alloc::vec::Vec;
-use protocol::command::TradingRules;
-use protocol::event::{
-    AssetDefined, BalanceChanged, BnbBurnSet, CalendarSet, KillSwitchSet, RiskLimitsSet,
-    TradingRulesSet,
-};
+use protocol::event::{AssetDefined, BalanceChanged, BnbBurnSet};
 use protocol::instrument::AssetName;
 use protocol::record::encode;
 use protocol::*;
@@ -99,16 +95,7 @@ impl Engine {
         }
         venue.keys.values().for_each(|key| encode(key, out));
         venue.rate_limits.values().for_each(|limit| encode(limit, out));
-        for ((account, instrument), limits) in &venue.risk.entries {
-            let (account, instrument) = (*account, *instrument);
-            encode(&RiskLimitsSet { account, instrument, limits: *limits }, out);
-        }
-        if venue.is_killed {
-            encode(&KillSwitchSet { account: AccountId::NONE, engaged: true }, out);
-        }
-        for (_, id) in venue.accounts.iter().zip(0u32..).filter(|(account, _)| account.is_killed) {
-            encode(&KillSwitchSet { account: AccountId(id), engaged: true }, out);
-        }
+        venue.encode_risk_controls(out);
         if venue.charges_in_quote {
             encode(&event::CommissionAssetSet { is_quote: true }, out);
         }
@@ -290,31 +277,13 @@ pub(crate) fn save_market(market: &Market, out: &mut Vec<u8>) {
 
 fn save_regulation(market: &Market, out: &mut Vec<u8>) {
     let instrument = market.id;
-    if market.trading_rules != TradingRules::default() {
-        encode(&TradingRulesSet { instrument, rules: market.trading_rules }, out);
-    }
-    match market.calendar.as_deref() {
-        // The state of an older log must keep its bytes.
-        Some(calendar) if calendar.is_weekly_in_utc() => {
-            encode(&CalendarSet { instrument, entries: calendar.entries }, out);
-        }
-        Some(calendar) => {
-            encode(&calendar::TradingCalendarSet { instrument, calendar: *calendar }, out);
-        }
-        None => {}
-    }
-    if let Some(&day) = market.day() {
-        encode(&trading_day::TradingDaySet { instrument, day }, out);
-    }
+    market.encode_schedule(out);
     for Bucket { open, count, sum } in market.buckets.buckets.iter().copied() {
         let sum = Amount(i128::try_from(sum).unwrap_or(i128::MAX));
         encode(&BucketState { instrument, open, count, sum }, out);
     }
     market.lending_terms().iter().for_each(|set| encode(set, out));
-    market.history.iter().for_each(|history| encode(&**history, out));
-    market.price_model.iter().for_each(|set| encode(&**set, out));
-    market.scheduled_delisting().iter().for_each(|it| encode(it, out));
-    market.delisting().iter().for_each(|it| encode(it, out));
+    market.encode_listing(out);
     let Some(collection) = &market.collection else { return };
     encode(&CollectionState { indication: collection.indication, until: collection.until }, out);
 }

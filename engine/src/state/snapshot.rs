@@ -374,45 +374,16 @@ impl Engine {
         RecordLayout::of::<short_sales::LendingTermsSet>(),
         RecordLayout::of::<short_sales::LoanChanged>(),
         RecordLayout::of::<short_sales::BuyInSet>(),
+        RecordLayout::of::<short_sales::MarginCalled>(),
     ];
 
-    /// The oldest schema that describes this state. Under older rules it has none of the newer records, so a
-    /// node that is not upgraded yet can start from its snapshot.
+    /// The schema of this state. Until the rules are raised, a node of the previous release can start from its snapshot.
     pub fn state_schema(&self) -> u64 {
-        /// The kinds that `5ab5ab2` has.
-        const RULES_3_KINDS: usize = 27;
-        const RULES_4_KINDS: usize = 30;
-        const RULES_5_KINDS: usize = 34;
-        const RULES_6_KINDS: usize = 35;
-        const RULES_7_KINDS: usize = 36;
-        const RULES_8_KINDS: usize = 42;
-        const RULES_9_KINDS: usize = 43;
-        const RULES_11_KINDS: usize = 44;
-        const RULES_12_KINDS: usize = 45;
-        const RULES_13_KINDS: usize = 46;
-        const RULES_15_KINDS: usize = 48;
-        const RULES_18_KINDS: usize = 51;
-        const RULES_19_KINDS: usize = 54;
-        match self.rules {
-            ..rules::RULES_OPERATIONS => schemas()[RULES_3_KINDS - 1],
-            rules::RULES_OPERATIONS => schemas()[RULES_4_KINDS - 1],
-            rules::RULES_BNB => schemas()[RULES_5_KINDS - 1],
-            rules::RULES_SYNTHETIC_BOOK => schemas()[RULES_6_KINDS - 1],
-            rules::RULES_FIX => schemas()[RULES_7_KINDS - 1],
-            rules::RULES_FUTURES => schemas()[RULES_8_KINDS - 1],
-            rules::RULES_RECORDED_VOLUME | rules::RULES_LEADER_SLOT => schemas()[RULES_9_KINDS - 1],
-            rules::RULES_STRICT_FUTURES => schemas()[RULES_11_KINDS - 1],
-            rules::RULES_PRICE_MODELS => schemas()[RULES_12_KINDS - 1],
-            rules::RULES_SOURCE_POSITION | rules::RULES_NO_TOUCH_FILLS => {
-                schemas()[RULES_13_KINDS - 1]
-            }
-            rules::RULES_EPOCHS..rules::RULES_STOCK_EXCHANGE => schemas()[RULES_15_KINDS - 1],
-            rules::RULES_STOCK_EXCHANGE => schemas()[RULES_18_KINDS - 1],
-            rules::RULES_TRADING_DAYS | rules::RULES_STOCK_OPERATIONS => {
-                schemas()[RULES_19_KINDS - 1]
-            }
-            _ => Engine::STATE_SCHEMA,
+        const PREVIOUS_RELEASE_KINDS: usize = 59;
+        if self.rules <= rules::RULES_PREVIOUS_RELEASE {
+            return schemas()[PREVIOUS_RELEASE_KINDS - 1];
         }
+        Engine::STATE_SCHEMA
     }
 
     /// Whether this build can load a state of this schema. It can load every released one.

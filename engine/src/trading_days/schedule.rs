@@ -7,7 +7,6 @@ use crate::order_manager::risk::DailyVolume;
 use alloc::vec::Vec;
 use protocol::calendar::{ScheduledDay, TradingCalendar, TradingCalendarSet};
 use protocol::instrument::Symbol;
-use protocol::rules::RULES_TRADING_DAYS;
 use protocol::trading_day::*;
 use protocol::*;
 
@@ -20,7 +19,6 @@ impl Engine {
         set: &SetTradingDays,
         out: &mut EventBuffer,
     ) -> CheckResult {
-        require(self.rules >= RULES_TRADING_DAYS, RejectReason::UnknownRules)?;
         let SetTradingDays { plain, price_limit } = *set;
         let calendar = plain.calendar;
         let instrument = self.spot_instrument_of(&plain.symbol)?;
@@ -112,7 +110,6 @@ impl Engine {
         end: &EndTradingDay,
         out: &mut EventBuffer,
     ) -> CheckResult {
-        require(self.rules >= RULES_TRADING_DAYS, RejectReason::UnknownRules)?;
         let mut instruments = if end.symbol.is_empty() {
             let with_days = self.venue.markets.iter().filter(|market| market.day().is_some());
             Vec::from_iter(with_days.map(|market| market.id))
@@ -238,7 +235,6 @@ impl Engine {
         &mut self,
         symbol: &Symbol,
     ) -> Result<InstrumentId, RejectReason> {
-        require(self.rules >= RULES_TRADING_DAYS, RejectReason::UnknownRules)?;
         let instrument = self.instrument_of(symbol)?;
         require(self.venue.market_mut(instrument).day().is_some(), RejectReason::NoTradingDays)?;
         Ok(instrument)

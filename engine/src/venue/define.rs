@@ -1,16 +1,18 @@
 //! Commands that define the venue's instruments, accounts, keys, fees and limits (docs/internals/rules.md §2).
 
-use crate::engine::{CheckResult, Engine, RULES_CLOSED_CLIENT_IDS, implements, require};
+use crate::engine::{CheckResult, Engine, implements, require};
 use crate::event_buffer::EventBuffer;
 use crate::matching::market::{Market, Rates};
 use crate::venue::key_changes::KeysChangedState;
 use crate::venue::reference_data::{
     ACCOUNTS_MAX, ASSETS_MAX, Account, CONFIGURED_ITEMS_MAX, INSTRUMENTS_MAX, KEYS_MAX,
 };
+use alloc::vec::Vec;
 use protocol::command::*;
 use protocol::event::*;
 use protocol::instrument::{AVERAGE_MINUTES_MAX, AssetName, filter};
-use protocol::rules::{RULES_BNB, RULES_OPERATIONS, RULES_STOCK_OPERATIONS};
+use protocol::record::encode;
+use protocol::rules::{RULES_FEE_REMOVAL, RULES_OPERATIONS, RULES_STOCK_OPERATIONS};
 use protocol::*;
 
 pub(crate) fn is_valid_definition(definition: &InstrumentDefinition) -> bool {
@@ -85,6 +87,7 @@ impl Engine {
             return Err(RejectReason::NoChange);
         }
         self.rules = command.rules;
+        self.classify_all_instruments();
         out.emit(RulesSet { rules: command.rules });
         Ok(())
     }
@@ -195,7 +198,6 @@ impl Engine {
         command: &DefineAsset,
         out: &mut EventBuffer,
     ) -> CheckResult {
-        require(self.rules >= rules::RULES_PRICE_MODELS, RejectReason::UnknownRules)?;
         require(!command.name.is_empty(), RejectReason::InvalidDefinition)?;
         require(self.venue.asset_named(&command.name).is_none(), RejectReason::NoChange)?;
         require(self.venue.assets.len() < ASSETS_MAX, RejectReason::TooManyDefinitions)?;
@@ -249,9 +251,8 @@ impl Engine {
         {
             return Err(RejectReason::InvalidDefinition);
         }
-        let named = self.venue.account_named(&command.account);
         let added = KeyAdded {
-            account: named.ok_or(RejectReason::UnknownAccount)?,
+            account: self.account_of(&command.account)?,
             key: command.key,
             kind: command.kind,
             permissions: command.permissions,
@@ -286,9 +287,6 @@ impl Engine {
     }
 
     pub(crate) fn acknowledge_keys(&mut self, command: &AcknowledgeKeys) -> CheckResult {
-        if self.rules < RULES_OPERATIONS {
-            return Err(RejectReason::UnknownRules);
-        }
         let Origin { node, slot, .. } = command.envelope.origin;
         self.gateways.get_or_add(node, slot).keys_seen = command.sequence.min(self.sequence);
         Ok(())
@@ -299,9 +297,6 @@ impl Engine {
         command: &RecordConfiguration,
         out: &mut EventBuffer,
     ) -> CheckResult {
-        if self.rules < RULES_OPERATIONS {
-            return Err(RejectReason::UnknownRules);
-        }
         let recorded = ConfigurationRecorded { item: command.item, fields: command.fields };
         let configuration = &mut self.venue.configuration;
         match configuration.get(&command.item) {
@@ -317,7 +312,10 @@ impl Engine {
 
     pub(crate) fn set_fees(&mut self, command: &SetFees, out: &mut EventBuffer) -> CheckResult {
         let SetFees { scope, name, maker, taker, .. } = *command;
-        let too_high = maker.max(taker) > COMMISSION_RATE_MAX;
+        let is_removal = self.rules >= RULES_FEE_REMOVAL
+            && scope != FeeScope::Venue
+            && [maker, taker] == [COMMISSION_RATE_NONE; 2];
+        let too_high = !is_removal && maker.max(taker) > COMMISSION_RATE_MAX;
         if too_high || (scope == FeeScope::Venue && !name.is_empty()) {
             return Err(RejectReason::InvalidDefinition);
         }
@@ -329,18 +327,18 @@ impl Engine {
             taker,
         };
         let rates = Rates { maker, taker };
+        let own_rates = if is_removal { None } else { Some(rates) };
         let changed = match scope {
             FeeScope::Venue => core::mem::replace(&mut self.venue.rates, rates) != rates,
             FeeScope::Instrument => {
-                let named = self.venue.instrument_named(&name);
-                set.instrument = named.ok_or(RejectReason::UnknownInstrument)?;
-                self.venue.market_mut(set.instrument).rates.replace(rates) != Some(rates)
+                set.instrument = self.instrument_of(&name)?;
+                let market = self.venue.market_mut(set.instrument);
+                core::mem::replace(&mut market.rates, own_rates) != own_rates
             }
             FeeScope::Account => {
-                let named = self.venue.account_named(&name);
-                set.account = named.ok_or(RejectReason::UnknownAccount)?;
+                set.account = self.account_of(&name)?;
                 let account = &mut self.venue.accounts[set.account.0 as usize];
-                account.rates.replace(rates) != Some(rates)
+                core::mem::replace(&mut account.rates, own_rates) != own_rates
             }
         };
         if !changed {
@@ -355,12 +353,8 @@ impl Engine {
         command: &SetBnbBurn,
         out: &mut EventBuffer,
     ) -> CheckResult {
-        if self.rules < RULES_BNB {
-            return Err(RejectReason::UnknownRules);
-        }
-        let named = self.venue.account_named(&command.account);
-        let (account, is_enabled) =
-            (named.ok_or(RejectReason::UnknownAccount)?, command.is_enabled);
+        let account = self.account_of(&command.account)?;
+        let is_enabled = command.is_enabled;
         let current = &mut self.venue.accounts[account.0 as usize].burns_bnb;
         if core::mem::replace(current, is_enabled) == is_enabled {
             return Err(RejectReason::NoChange);
@@ -412,9 +406,6 @@ impl Engine {
         out: &mut EventBuffer,
     ) -> CheckResult {
         let window_s = command.window_s;
-        if self.rules < RULES_CLOSED_CLIENT_IDS {
-            return Err(RejectReason::UnknownRules);
-        }
         if window_s == self.closed_client_ids.window_s() {
             return Err(RejectReason::NoChange);
         }
@@ -424,77 +415,80 @@ impl Engine {
     }
 
     /// Appends the events that would define the venue in its current state.
-    pub fn describe(&self, events: &mut alloc::vec::Vec<protocol::Event>) {
-        let mut buffer = EventBuffer::default();
-        self.emit_definitions(&mut buffer);
-        buffer.decode_into(events);
+    pub fn describe(&self, events: &mut Vec<Event>) {
+        let mut bytes = Vec::new();
+        self.encode_definitions(&mut bytes);
+        for record in Records::new(&bytes) {
+            let event = record.and_then(|record| Event::decode(&record));
+            events.push(event.expect("an event that was encoded here"));
+        }
     }
 
-    fn emit_definitions(&self, out: &mut EventBuffer) {
+    fn encode_definitions(&self, out: &mut Vec<u8>) {
         let venue = &self.venue;
         if self.genesis.is_some() {
-            out.emit(RulesSet { rules: self.rules });
+            encode(&RulesSet { rules: self.rules }, out);
         }
         for (name, asset) in venue.assets.iter().zip(1u32..) {
-            out.emit(AssetDefined { asset: AssetId(asset), name: *name });
+            encode(&AssetDefined { asset: AssetId(asset), name: *name }, out);
         }
         for market in &venue.markets {
             let (instrument, base, quote) = (market.id, market.base, market.quote);
             let definition = *market.definition();
-            market.contract.iter().for_each(|contract| out.emit(contract.defined));
-            out.emit(InstrumentDefined { instrument, base, quote, definition });
-            market.contract.iter().for_each(|contract| out.emit(contract.prices));
+            market.contract.iter().for_each(|contract| encode(&contract.defined, out));
+            encode(&InstrumentDefined { instrument, base, quote, definition }, out);
+            market.contract.iter().for_each(|contract| encode(&contract.prices, out));
         }
         let named = venue.accounts.iter().zip(&venue.account_names).zip(0u32..);
         for ((account, name), id) in named.skip(1) {
             let Account { trade_group, permissions, .. } = *account;
             let (account, name) = (AccountId(id), *name);
-            out.emit(AccountDefined { account, name, trade_group, permissions });
+            encode(&AccountDefined { account, name, trade_group, permissions }, out);
         }
-        venue.keys.values().for_each(|key| out.emit(*key));
+        venue.keys.values().for_each(|key| encode(key, out));
         self.describe_fees(out);
-        venue.rate_limits.values().for_each(|limit| out.emit(*limit));
-        out.emit(VenueLimitsSet { limits: venue.limits });
+        venue.rate_limits.values().for_each(|limit| encode(limit, out));
+        encode(&VenueLimitsSet { limits: venue.limits }, out);
         if self.closed_client_ids.is_enabled() {
-            out.emit(IdempotencyWindowSet { window_s: self.closed_client_ids.window_s() });
+            encode(&IdempotencyWindowSet { window_s: self.closed_client_ids.window_s() }, out);
         }
         self.describe_regulation(out);
         self.describe_lending(out);
         for market in &venue.markets {
-            market.mirror.iter().for_each(|mirror| out.emit(mirror.definition(market.id)));
+            market.mirror.iter().for_each(|mirror| encode(&mirror.definition(market.id), out));
             if let Some(position) = market.mirror.as_ref().and_then(|mirror| mirror.position) {
-                out.emit(mirror::SourcePositionSet { instrument: market.id, position });
+                encode(&mirror::SourcePositionSet { instrument: market.id, position }, out);
             }
             if let Some(state) = market.synthetic() {
                 let (instrument, update) = (market.id, market.counters.update);
-                out.emit(synthetic::SyntheticBookSet { instrument, update, book: state.book });
+                encode(&synthetic::SyntheticBookSet { instrument, update, book: state.book }, out);
             }
         }
-        venue.transfers.values().for_each(|transfer| out.emit(*transfer));
-        venue.configuration.values().for_each(|item| out.emit(*item));
+        venue.transfers.values().for_each(|transfer| encode(transfer, out));
+        venue.configuration.values().for_each(|item| encode(item, out));
     }
 
-    fn describe_fees(&self, out: &mut EventBuffer) {
+    fn describe_fees(&self, out: &mut Vec<u8>) {
         let (instrument, account) = (InstrumentId::NONE, AccountId::VENUE);
         let venue = &self.venue;
         let Rates { maker, taker } = venue.rates;
-        out.emit(FeesSet { scope: FeeScope::Venue, instrument, account, maker, taker });
+        encode(&FeesSet { scope: FeeScope::Venue, instrument, account, maker, taker }, out);
         if venue.charges_in_quote {
-            out.emit(CommissionAssetSet { is_quote: true });
+            encode(&CommissionAssetSet { is_quote: true }, out);
         }
         for market in &venue.markets {
             if let Some(Rates { maker, taker }) = market.rates {
                 let scope = FeeScope::Instrument;
-                out.emit(FeesSet { scope, instrument: market.id, account, maker, taker });
+                encode(&FeesSet { scope, instrument: market.id, account, maker, taker }, out);
             }
         }
         for (id, of) in venue.accounts.iter().zip(0u32..).map(|(of, id)| (AccountId(id), of)) {
             if let Some(Rates { maker, taker }) = of.rates {
                 let scope = FeeScope::Account;
-                out.emit(FeesSet { scope, instrument, account: id, maker, taker });
+                encode(&FeesSet { scope, instrument, account: id, maker, taker }, out);
             }
             if of.burns_bnb {
-                out.emit(BnbBurnSet { account: id, is_enabled: true });
+                encode(&BnbBurnSet { account: id, is_enabled: true }, out);
             }
         }
     }

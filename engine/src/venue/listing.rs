@@ -8,7 +8,7 @@ use protocol::command::{DelistInstrument, SetSyntheticHistory};
 use protocol::event::{DelistingScheduled, InstrumentDelisted, SyntheticHistorySet};
 use protocol::instrument::SyntheticHistory;
 use protocol::price_model::{PriceModel, PriceModelSet, SetPriceModel};
-use protocol::rules::{RULES_BNB, RULES_JOINT_PRICES, RULES_PRICE_MODELS};
+use protocol::rules::RULES_JOINT_PRICES;
 use protocol::trading_day::TradingDay;
 use protocol::*;
 
@@ -18,7 +18,6 @@ impl Engine {
         set: &SetSyntheticHistory,
         out: &mut EventBuffer,
     ) -> CheckResult {
-        require(self.rules >= RULES_BNB, RejectReason::UnknownRules)?;
         let instrument = self.instrument_of(&set.symbol)?;
         let SyntheticHistory { price, tick, step, volume_per_second, .. } = set.history;
         let numbers = [price.0, tick.0, step.0, volume_per_second.0];
@@ -37,7 +36,6 @@ impl Engine {
         set: &SetPriceModel,
         out: &mut EventBuffer,
     ) -> CheckResult {
-        require(self.rules >= RULES_PRICE_MODELS, RejectReason::UnknownRules)?;
         let instrument = self.instrument_of(&set.symbol)?;
         let model = set.model;
         let none = PriceModel::default();
@@ -68,7 +66,6 @@ impl Engine {
         delist: &DelistInstrument,
         out: &mut EventBuffer,
     ) -> CheckResult {
-        require(self.rules >= RULES_BNB, RejectReason::UnknownRules)?;
         let (instrument, at) = (self.instrument_of(&delist.symbol)?, delist.at);
         let market = self.venue.market_mut(instrument);
         require(!market.is_delisted && market.delists_at != at, RejectReason::NoChange)?;
@@ -113,16 +110,5 @@ impl Market {
     pub(crate) fn generated_price(&self, span_ns: u64, now: Stamp) -> Option<Price> {
         let model = &self.price_model.as_ref()?.model;
         model.was_set_within(span_ns, now).then_some(model.price)
-    }
-
-    /// The event that states its scheduled delisting, if it has one.
-    pub(crate) fn scheduled_delisting(&self) -> Option<DelistingScheduled> {
-        let (instrument, at) = (self.id, self.delists_at);
-        (at != Stamp::NEVER).then_some(DelistingScheduled { instrument, at })
-    }
-
-    /// The event that states that it is delisted, if it is.
-    pub(crate) fn delisting(&self) -> Option<InstrumentDelisted> {
-        self.is_delisted.then_some(InstrumentDelisted { instrument: self.id })
     }
 }

@@ -21,7 +21,7 @@ pub(crate) const KEYS_MAX: usize = 1_048_576;
 pub(crate) const CONFIGURED_ITEMS_MAX: usize = 4_194_304;
 
 /// The account fields that orders need, in half a cache line. The name is stored separately.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[repr(align(32))]
 pub(crate) struct Account {
     pub(crate) trade_group: u32,
@@ -42,16 +42,7 @@ const _: () = assert!(size_of::<Account>() == 32);
 
 impl Account {
     pub(crate) fn new(trade_group: u32, permissions: u8) -> Account {
-        Account {
-            trade_group,
-            permissions,
-            rates: None,
-            burns_bnb: false,
-            is_killed: false,
-            open_orders: 0,
-            algo_orders: 0,
-            iceberg_orders: 0,
-        }
+        Account { trade_group, permissions, ..Account::default() }
     }
 
     /// Updates the counts when an order opens (`change` is 1) or closes (-1).
@@ -153,6 +144,11 @@ impl Venue {
     #[inline(always)]
     pub(crate) fn market_mut(&mut self, id: InstrumentId) -> &mut Market {
         &mut self.markets[id.0 as usize - 1]
+    }
+
+    /// `None` for an unknown instrument.
+    pub(crate) fn find_market_mut(&mut self, id: InstrumentId) -> Option<&mut Market> {
+        self.markets.get_mut((id.0 as usize).checked_sub(1)?)
     }
 
     /// A user's account.

@@ -2,12 +2,15 @@
 
 use crate::engine::{CheckResult, Engine, require};
 use crate::event_buffer::EventBuffer;
-use crate::venue::reference_data::ACCOUNTS_MAX;
+use crate::matching::market::Market;
+use crate::venue::reference_data::{ACCOUNTS_MAX, Venue};
 use alloc::boxed::Box;
+use alloc::vec::Vec;
 use protocol::calendar::{SetTradingCalendar, TradingCalendar, TradingCalendarSet};
 use protocol::command::*;
 use protocol::event::*;
 use protocol::instrument::{AVERAGE_MINUTES_MAX, Symbol};
+use protocol::record::encode;
 use protocol::*;
 
 /// The limit for multipliers and bands, in units of 10^-8: far above any real rule, and far below overflow.
@@ -124,7 +127,6 @@ impl Engine {
         set: &SetTradingCalendar,
         out: &mut EventBuffer,
     ) -> CheckResult {
-        require(self.rules >= rules::RULES_STOCK_EXCHANGE, RejectReason::UnknownRules)?;
         let instrument = self.replace_calendar(&set.symbol, &set.calendar)?;
         out.emit(TradingCalendarSet { instrument, calendar: set.calendar });
         self.remove_trading_days(instrument, out);
@@ -189,6 +191,10 @@ impl Engine {
         self.venue.instrument_named(symbol).ok_or(RejectReason::UnknownInstrument)
     }
 
+    pub(crate) fn account_of(&self, name: &AccountName) -> Result<AccountId, RejectReason> {
+        self.venue.account_named(name).ok_or(RejectReason::UnknownAccount)
+    }
+
     /// Contracts have no trading rules and no calendars.
     pub(crate) fn spot_instrument_of(
         &mut self,
@@ -205,45 +211,66 @@ impl Engine {
     fn account_or_all(&self, name: &AccountName) -> Result<AccountId, RejectReason> {
         match name.is_empty() {
             true => Ok(AccountId::NONE),
-            false => self.venue.account_named(name).ok_or(RejectReason::UnknownAccount),
+            false => self.account_of(name),
         }
     }
 
-    /// Emits the trading rules, calendars, histories, delistings, risk limits and kill switches that are set.
-    pub(crate) fn describe_regulation(&self, out: &mut EventBuffer) {
-        let venue = &self.venue;
-        for market in &venue.markets {
-            let instrument = market.id;
-            if market.trading_rules != TradingRules::default() {
-                out.emit(TradingRulesSet { instrument, rules: market.trading_rules });
-            }
-            match market.calendar.as_deref() {
-                Some(calendar) if calendar.is_weekly_in_utc() => {
-                    out.emit(CalendarSet { instrument, entries: calendar.entries });
-                }
-                Some(calendar) => out.emit(TradingCalendarSet { instrument, calendar: *calendar }),
-                None => {}
-            }
-            if let Some(&day) = market.day() {
-                out.emit(trading_day::TradingDaySet { instrument, day });
-            }
-            if let Some(collection) = &market.collection {
-                out.emit(collection.indication);
-            }
-            market.history.iter().for_each(|history| out.emit(**history));
-            market.price_model.iter().for_each(|set| out.emit(**set));
-            market.scheduled_delisting().into_iter().for_each(|it| out.emit(it));
-            market.delisting().into_iter().for_each(|it| out.emit(it));
+    /// Encodes the trading rules, calendars, histories, delistings, risk limits and kill switches that are set.
+    pub(crate) fn describe_regulation(&self, out: &mut Vec<u8>) {
+        for market in &self.venue.markets {
+            market.encode_schedule(out);
+            market.collection.iter().for_each(|collection| encode(&collection.indication, out));
+            market.encode_listing(out);
         }
-        for ((account, instrument), limits) in &venue.risk.entries {
-            let (account, instrument) = (*account, *instrument);
-            out.emit(RiskLimitsSet { account, instrument, limits: *limits });
+        self.venue.encode_risk_controls(out);
+    }
+}
+
+impl Market {
+    /// Encodes the trading rules, the calendar and the trading day. These events are also part of the saved state.
+    pub(crate) fn encode_schedule(&self, out: &mut Vec<u8>) {
+        let instrument = self.id;
+        if self.trading_rules != TradingRules::default() {
+            encode(&TradingRulesSet { instrument, rules: self.trading_rules }, out);
         }
-        if venue.is_killed {
-            out.emit(KillSwitchSet { account: AccountId::NONE, engaged: true });
+        match self.calendar.as_deref() {
+            // The state of an older log must keep its bytes.
+            Some(calendar) if calendar.is_weekly_in_utc() => {
+                encode(&CalendarSet { instrument, entries: calendar.entries }, out);
+            }
+            Some(calendar) => encode(&TradingCalendarSet { instrument, calendar: *calendar }, out),
+            None => {}
         }
-        let killed = venue.accounts.iter().zip(0u32..).filter(|(account, _)| account.is_killed);
-        killed
-            .for_each(|(_, id)| out.emit(KillSwitchSet { account: AccountId(id), engaged: true }));
+        if let Some(&day) = self.day() {
+            encode(&trading_day::TradingDaySet { instrument, day }, out);
+        }
+    }
+
+    /// Encodes the history, the price model and the delisting. These events are also part of the saved state.
+    pub(crate) fn encode_listing(&self, out: &mut Vec<u8>) {
+        let instrument = self.id;
+        self.history.iter().for_each(|history| encode(&**history, out));
+        self.price_model.iter().for_each(|set| encode(&**set, out));
+        if self.delists_at != Stamp::NEVER {
+            encode(&DelistingScheduled { instrument, at: self.delists_at }, out);
+        }
+        if self.is_delisted {
+            encode(&InstrumentDelisted { instrument }, out);
+        }
+    }
+}
+
+impl Venue {
+    /// Encodes the risk limits and the kill switches. These events are also part of the saved state.
+    pub(crate) fn encode_risk_controls(&self, out: &mut Vec<u8>) {
+        for (&(account, instrument), &limits) in &self.risk.entries {
+            encode(&RiskLimitsSet { account, instrument, limits }, out);
+        }
+        if self.is_killed {
+            encode(&KillSwitchSet { account: AccountId::NONE, engaged: true }, out);
+        }
+        for (_, id) in self.accounts.iter().zip(0u32..).filter(|(account, _)| account.is_killed) {
+            encode(&KillSwitchSet { account: AccountId(id), engaged: true }, out);
+        }
     }
 }

@@ -11,10 +11,12 @@ use protocol::{
 };
 use rustc_hash::FxHashMap;
 
-use crate::closed::{ClosedOrders, NameHash};
+use crate::closed::ClosedOrders;
+use crate::closed_key::NameHash;
 use crate::futures::account::FillOutcome;
 use crate::index::Orders;
 use crate::order::Order;
+use crate::page::Page;
 use crate::prefetch::prefetch;
 use crate::retention::Kept;
 
@@ -71,12 +73,14 @@ pub struct Gone {
     pub closed: Stamp,
     /// The time of the newest evicted fill.
     pub filled: Stamp,
+    /// When the newest evicted order that may have had fills was placed.
+    pub placed_with_fills: Stamp,
 }
 
 impl Gone {
     /// Marks everything before `stamp` as evicted.
     pub(crate) const fn before(stamp: Stamp) -> Gone {
-        Gone { placed: stamp, closed: stamp, filled: stamp }
+        Gone { placed: stamp, closed: stamp, filled: stamp, placed_with_fills: stamp }
     }
 }
 
@@ -84,8 +88,11 @@ impl Gone {
 #[derive(Debug, Clone)]
 pub struct Activity {
     pub(crate) open: FxHashMap<OrderId, NameHash>,
-    /// Without those of the current command.
-    pub(crate) closed: ClosedOrders,
+    /// The closed orders without fills, except those of the current command. After a load of views up to version 0.11
+    /// it also has some of `filled`.
+    pub(crate) unfilled: ClosedOrders,
+    /// The closed orders with fills. They have their own limit, so that no number of cancels evicts them.
+    pub(crate) filled: ClosedOrders,
     pub fills: RowList<Fill>,
     /// On a contract, one for each of `fills`.
     pub(crate) outcomes: RowList<FillOutcome>,
@@ -101,34 +108,37 @@ impl Activity {
     pub(crate) fn new(owner: (AccountId, InstrumentId), kept: Kept, missing: Gone) -> Activity {
         Activity {
             open: FxHashMap::default(),
-            closed: ClosedOrders::new(owner, kept.closed_orders_max),
+            unfilled: ClosedOrders::new(owner, kept.closed_orders_max, kept.closed_orders_max),
+            filled: ClosedOrders::new(owner, kept.filled_orders_max(), kept.closed_orders_max),
             fills: RowList::new(kept.fills_max),
             outcomes: RowList::new(kept.fills_max),
             is_contract: false,
-            prevented: RowList::new(kept.fills_max),
-            amendments: RowList::new(kept.fills_max),
+            prevented: RowList::new(kept.closed_orders_max),
+            amendments: RowList::new(kept.closed_orders_max),
             missing,
         }
     }
 
     /// Returns the ids of the open orders, ascending.
     pub fn open(&self) -> impl Iterator<Item = OrderId> + '_ {
-        sorted(self.open.keys().copied())
+        let mut open = Vec::from_iter(self.open.keys().copied());
+        open.sort_unstable();
+        open.into_iter()
     }
 
-    /// Returns the ids of all kept orders, ascending.
-    pub fn orders(&self) -> impl DoubleEndedIterator<Item = OrderId> + '_ {
-        sorted(self.open.keys().copied().chain(self.closed.keys().iter().map(|key| key.order)))
+    pub(crate) const fn closed(&self) -> [&ClosedOrders; 2] {
+        [&self.unfilled, &self.filled]
     }
 
-    /// Returns the fills on a contract, oldest first.
-    pub fn contract_fills(&self) -> impl DoubleEndedIterator<Item = (Fill, FillOutcome)> {
-        // The lists end together, but a lost file may have shortened one of them.
-        let count = self.fills.len().min(self.outcomes.len());
-        (1..=count).rev().filter_map(|from_end| {
-            let fill = self.fills.get(self.fills.len() - from_end)?;
-            Some((fill, self.outcomes.get(self.outcomes.len() - from_end)?))
-        })
+    pub(crate) const fn closed_mut(&mut self) -> [&mut ClosedOrders; 2] {
+        [&mut self.unfilled, &mut self.filled]
+    }
+
+    /// Whether it is certain that no order from this id on was evicted.
+    pub fn has_orders_from(&self, id: OrderId) -> bool {
+        let evicted = self.gone().placed;
+        let mut later = self.closed().into_iter().filter_map(|list| list.id_placed_after(evicted));
+        later.any(|later| later <= id)
     }
 
     pub fn open_count(&self) -> usize {
@@ -138,7 +148,10 @@ impl Activity {
     /// Returns the extent of the evicted history.
     pub(crate) fn gone(&self) -> Gone {
         let mut gone = self.missing;
-        if let Some(key) = self.closed.keys().last_evicted() {
+        if let Some(key) = self.filled.keys().last_evicted() {
+            gone.placed_with_fills = gone.placed_with_fills.max(key.last_placed);
+        }
+        for key in self.closed().into_iter().filter_map(|list| list.keys().last_evicted()) {
             gone.placed = gone.placed.max(key.last_placed);
             gone.closed = gone.closed.max(key.closed);
         }
@@ -153,7 +166,7 @@ impl Activity {
     pub(crate) fn prefetch_fields(&self, may_close: bool, is_fill: bool) {
         prefetch(&raw const self.open);
         if may_close {
-            self.closed.usual_lists().into_iter().for_each(prefetch);
+            self.closed()[usize::from(is_fill)].usual_lists().into_iter().for_each(prefetch);
         }
         if is_fill {
             prefetch(self.fills.fields());
@@ -163,28 +176,33 @@ impl Activity {
     /// Loads the memory to which closing an order writes, and with `is_fill` that of a fill.
     #[inline]
     pub(crate) fn prefetch_history(&self, is_fill: bool) {
-        self.closed.next_rows().into_iter().for_each(prefetch);
+        self.closed()[usize::from(is_fill)].next_rows().into_iter().for_each(prefetch);
         if is_fill {
             prefetch(self.fills.next_row());
         }
     }
 
-    /// Returns all kept orders by ascending id.
-    pub(crate) fn all<'a>(
-        &'a self,
-        orders: &'a Orders,
-    ) -> impl DoubleEndedIterator<Item = Cow<'a, Order>> {
-        let keys = self.closed.keys();
-        let mut places = Vec::with_capacity(keys.len() + self.open.len());
-        keys.iter()
-            .enumerate()
-            .for_each(|(index, key)| places.push((key.order, Some(index as u32))));
-        places.extend(self.open.keys().map(|id| (*id, None)));
-        places.sort_unstable_by_key(|(id, _)| *id);
-        places.into_iter().filter_map(|(id, index)| match index {
-            Some(index) => self.closed.order(&keys.get(index as usize)?).map(Cow::Owned),
-            None => orders.get(id).map(Cow::Borrowed),
-        })
+    /// Returns a page of the kept orders, by ascending id.
+    pub(crate) fn orders_in<'a>(&self, page: &Page, orders: &'a Orders) -> Vec<Cow<'a, Order>> {
+        let open = self.open.keys().filter_map(|id| orders.get(*id));
+        let open = open.filter(|order| page.holds(order.id.0, order.created));
+        let closed = self.closed().into_iter().flat_map(|list| list.page(page));
+        let mut found = Vec::from_iter(open.map(Cow::Borrowed).chain(closed.map(Cow::Owned)));
+        found.sort_unstable_by_key(|order| order.id);
+        found.dedup_by_key(|order| order.id);
+        page.cut(found.into_iter())
+    }
+
+    pub(crate) fn find_closed(&self, id: OrderId) -> Option<Order> {
+        self.closed().into_iter().find_map(|list| list.find(id))
+    }
+
+    /// Returns the order with this client order id that was closed last.
+    pub(crate) fn find_closed_named(&self, name: &ClientOrderId) -> Option<Order> {
+        let unfilled = self.unfilled.find_named(name, Stamp(0));
+        let since = unfilled.as_ref().map_or(Stamp(0), |order| order.updated);
+        let filled = self.filled.find_named(name, since);
+        unfilled.into_iter().chain(filled).max_by_key(|order| (order.updated, order.id))
     }
 
     /// Returns the newest open order with this client order id.
@@ -200,8 +218,9 @@ impl Activity {
     }
 
     /// The order of the lists is part of the saved format.
-    pub(crate) fn lists(&mut self) -> impl Iterator<Item = &mut Blocks> {
-        self.closed.lists().chain([
+    pub(crate) fn lists(&mut self, with_filled: bool) -> impl Iterator<Item = &mut Blocks> {
+        let filled = self.filled.lists().filter(move |_| with_filled);
+        self.unfilled.lists().chain(filled).chain([
             self.fills.blocks(),
             self.outcomes.blocks(),
             self.prevented.blocks(),
@@ -218,11 +237,17 @@ impl Activity {
             self.prevented.repair_from(&rebuilt.prevented);
             self.amendments.repair_from(&rebuilt.amendments);
         }
-        let lacks_orders = self.closed.repair(rebuilt.map(|rebuilt| &rebuilt.closed));
-        if lacks_orders {
-            let until = self.closed.keys().front().map_or(now, |first| first.closed);
-            self.missing.placed = until;
-            self.missing.closed = until;
+        let lost_until = |list: &mut ClosedOrders, rebuilt: Option<&ClosedOrders>| {
+            list.repair(rebuilt).then(|| list.keys().front().map_or(now, |first| first.closed))
+        };
+        let unfilled = lost_until(&mut self.unfilled, rebuilt.map(|rebuilt| &rebuilt.unfilled));
+        let filled = lost_until(&mut self.filled, rebuilt.map(|rebuilt| &rebuilt.filled));
+        if let Some(until) = unfilled.max(filled) {
+            self.missing.placed = self.missing.placed.max(until);
+            self.missing.closed = self.missing.closed.max(until);
+        }
+        if let Some(until) = filled {
+            self.missing.placed_with_fills = until;
         }
         if self.fills.lost() > 0 {
             self.missing.filled = self.fills.front().map_or(now, |first| first.stamp);
@@ -233,24 +258,27 @@ impl Activity {
             self.prevented.lost(),
             self.amendments.lost(),
         ];
-        lacks_orders
+        unfilled.or(filled).is_some()
             || lost.iter().any(|count| *count > 0)
-            || self.lists().any(|list| list.has_holes())
+            || self.lists(true).any(|list| list.has_holes())
+    }
+
+    /// Call it after a load of views up to version 0.11, which have one list for all closed orders.
+    pub(crate) fn separate_filled_orders(&mut self) {
+        let gone = self.gone();
+        if !self.fills.is_empty() || gone.filled > Stamp(0) {
+            self.missing.placed_with_fills = gone.placed;
+            self.filled.copy_filled_from(&self.unfilled);
+        }
     }
 
     /// Replaces every time in the lists that is after `now` with `now`.
     pub(crate) fn set_time_back(&mut self, now: Stamp) {
-        self.closed.set_time_back(now);
+        self.closed_mut().into_iter().for_each(|list| list.set_time_back(now));
         self.fills.change_all(|row| row.stamp = row.stamp.min(now));
         // They have no time, but must leave the files like the others.
         self.outcomes.change_all(|_| {});
         self.prevented.change_all(|row| row.stamp = row.stamp.min(now));
         self.amendments.change_all(|row| row.stamp = row.stamp.min(now));
     }
-}
-
-fn sorted<T: Ord>(items: impl Iterator<Item = T>) -> std::vec::IntoIter<T> {
-    let mut items = Vec::from_iter(items);
-    items.sort_unstable();
-    items.into_iter()
 }

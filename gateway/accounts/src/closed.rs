@@ -1,17 +1,20 @@
-//! The closed orders of one account on one instrument.
+//! The closed orders of one account on one instrument: either those with fills, or the others.
 //!
 //! Closing an order updates no index, because few orders are ever queried. A search scans the newest keys. If it must
 //! go further back, it first adds the keys since the last such search to an index, so each key is read once.
 
 use std::cell::RefCell;
+use std::ops::{Range, RangeInclusive};
 
-use history_files::{Blocks, Row, RowList};
+use history_files::{Blocks, RowList};
 use protocol::command::ClientOrderId;
-use protocol::record::mix;
 use protocol::{AccountId, InstrumentId, OrderId, Stamp};
 
+use crate::closed_key::{ClosedKey, NameHash};
+use crate::id_index::IdIndex;
 use crate::order::Order;
 use crate::order_rows::{DetailedOrder, PackedOrder};
+use crate::page::Page;
 use crate::row_index::RowIndex;
 
 /// Most searches are for an order that has just closed, and need no index.
@@ -21,56 +24,6 @@ const SCANNED_KEYS: u64 = 32;
 const COMPLETE: u8 = 0;
 const PACKED: u8 = 1;
 const DETAILED: u8 = 2;
-
-part! {
-    /// The row that every closed order has, in the order of closing.
-    pub struct ClosedKey {
-        pub order: OrderId,
-        pub name_hash: u32,
-        /// Which list has the order, and its number there.
-        pub list: u8,
-        pub row: u64,
-        /// The latest time at which this order or an earlier closed one was placed.
-        pub last_placed: Stamp,
-        pub closed: Stamp,
-    }
-}
-
-impl Row for ClosedKey {
-    const LENGTH: usize = 37;
-}
-
-/// The hash of a client order id. It is in the history files, so it must never change.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct NameHash(u32);
-
-impl NameHash {
-    /// For an order that is not found by its client order id.
-    pub(crate) const NONE: NameHash = NameHash(0);
-
-    #[inline]
-    pub(crate) fn of(name: &ClientOrderId) -> NameHash {
-        let (words, _) = name.padded().as_chunks::<4>();
-        let hash = words.iter().fold(0, |hash, word| mix(hash, u32::from_le_bytes(*word).into()));
-        NameHash((hash >> 32) as u32 | 1)
-    }
-}
-
-/// What a search compares the keys by.
-#[derive(Debug, Clone, Copy)]
-enum SearchBy {
-    Id,
-    Name,
-}
-
-impl SearchBy {
-    fn value(self, key: &ClosedKey) -> u64 {
-        match self {
-            SearchBy::Id => key.order.0,
-            SearchBy::Name => key.name_hash.into(),
-        }
-    }
-}
 
 /// **Invariants:** each kept key's row is kept too, because all lists have the same limit.
 #[derive(Debug, Clone)]
@@ -84,14 +37,28 @@ pub(crate) struct ClosedOrders {
     /// Whether `detailed` is among the saved lists. It is not until it is used, so older views keep their form.
     pub(crate) has_details: bool,
     last_placed: Stamp,
+    /// How many of the newest orders count as recent. Their client order ids have an index of their own, so that only
+    /// a search for an older or unknown one pays for an index of all.
+    recent_max: u64,
     /// Client order ids that an open order has given up, each with the number of the next key at that time.
     forgotten: Vec<(ClientOrderId, u64)>,
-    /// By [`SearchBy`]. Each takes 8 to 16 bytes for a kept order, once a search has needed it.
-    indexes: RefCell<[Option<Box<RowIndex>>; 2]>,
+    indexes: RefCell<Option<Box<Indexes>>>,
+}
+
+#[derive(Debug, Clone, Default)]
+struct Indexes {
+    ids: IdIndex,
+    /// Each takes 8 to 16 bytes for an order that it covers, once a search has needed it.
+    recent_names: Option<RowIndex>,
+    all_names: Option<RowIndex>,
 }
 
 impl ClosedOrders {
-    pub(crate) const fn new(owner: (AccountId, InstrumentId), orders_max: usize) -> ClosedOrders {
+    pub(crate) const fn new(
+        owner: (AccountId, InstrumentId),
+        orders_max: usize,
+        recent_max: usize,
+    ) -> ClosedOrders {
         ClosedOrders {
             owner,
             keys: RowList::new(orders_max),
@@ -100,8 +67,9 @@ impl ClosedOrders {
             detailed: RowList::new(orders_max),
             has_details: false,
             last_placed: Stamp(0),
+            recent_max: recent_max as u64,
             forgotten: Vec::new(),
-            indexes: RefCell::new([None, None]),
+            indexes: RefCell::new(None),
         }
     }
 
@@ -152,77 +120,149 @@ impl ClosedOrders {
     }
 
     pub(crate) fn find(&self, id: OrderId) -> Option<Order> {
-        self.search(SearchBy::Id, id.0, 0, |_| true)
+        let mut newest = self.keys.iter().rev().take(SCANNED_KEYS as usize);
+        let key = newest.find(|key| key.order == id).or_else(|| self.by_id(id..=id, true).next());
+        self.order(&key?)
     }
 
-    /// Like [`ClosedOrders::find`], for a search through many lists, which must not give each of them an index.
-    pub(crate) fn scan_for(&self, id: OrderId) -> Option<Order> {
-        self.order(&self.keys.iter().rfind(|key| key.order == id)?)
+    /// Returns the orders of a page, in no particular order. The page's times refer to when they were placed.
+    pub(crate) fn page(&self, page: &Page) -> impl Iterator<Item = Order> {
+        let lowest = self.id_placed_before(page.start).unwrap_or(OrderId::NONE);
+        let highest = self.id_placed_after(page.end).unwrap_or(OrderId(u64::MAX));
+        let keys = self.by_id(lowest.max(OrderId(page.from))..=highest, page.is_from_start);
+        let orders = keys.filter_map(|key| self.order(&key));
+        orders.filter(|order| page.holds(order.id.0, order.created)).take(page.limit)
     }
 
-    /// Returns the order with this client order id that was closed last.
-    pub(crate) fn find_named(&self, name: &ClientOrderId) -> Option<Order> {
-        let forgotten = self.forgotten.iter().find(|(forgotten, _)| forgotten == name);
-        let first = forgotten.map_or(0, |(_, next)| *next);
-        let NameHash(hash) = NameHash::of(name);
-        self.search(SearchBy::Name, hash.into(), first, |order| order.client_order_id == *name)
-    }
-
-    /// Returns the last wanted order whose key has this value, and at least the number `first`.
-    fn search(
+    fn by_id(
         &self,
-        by: SearchBy,
-        value: u64,
-        first: u64,
-        is_wanted: impl Fn(&Order) -> bool,
-    ) -> Option<Order> {
+        ids: RangeInclusive<OrderId>,
+        is_ascending: bool,
+    ) -> impl Iterator<Item = ClosedKey> {
+        let mut indexes = self.indexes.borrow_mut();
+        indexes.get_or_insert_default().ids.search(&self.keys, ids, is_ascending)
+    }
+
+    /// Returns the id of an order that was placed shortly before this time. Ids and times increase together.
+    fn id_placed_before(&self, time: Stamp) -> Option<OrderId> {
+        if time == Stamp(0) {
+            return None;
+        }
+        let count = self.keys.partition_point(|key| key.last_placed < time);
+        let placed = self.keys.get(count.checked_sub(1)?)?.last_placed;
+        Some(self.keys.get(self.keys.partition_point(|key| key.last_placed < placed))?.order)
+    }
+
+    /// Returns the id of an order that was placed shortly after this time.
+    pub(crate) fn id_placed_after(&self, mut time: Stamp) -> Option<OrderId> {
+        if time >= self.last_placed {
+            return None;
+        }
+        // Only a key that has raised `last_placed` has its own order's time there. Of the first kept one, that is unknown.
+        if self.keys.numbers().start > 0 {
+            time = time.max(self.keys.front()?.last_placed);
+        }
+        Some(self.keys.get(self.keys.partition_point(|key| key.last_placed <= time))?.order)
+    }
+
+    /// Returns the order with this client order id that was closed last, unless that was before `since`.
+    pub(crate) fn find_named(&self, name: &ClientOrderId, since: Stamp) -> Option<Order> {
+        let recent = self.recent();
+        let found = self.find_named_among(name, recent.clone()).or_else(|| {
+            let newest_other = self.keys.by_number(recent.start.checked_sub(1)?)?;
+            if newest_other.closed < since {
+                return None;
+            }
+            self.find_named_among(name, self.keys.numbers())
+        });
+        found.filter(|order| order.updated >= since)
+    }
+
+    /// The numbers of the recent keys.
+    fn recent(&self) -> Range<u64> {
         let kept = self.keys.numbers();
-        let first = first.clamp(kept.start, kept.end);
-        let wanted_order = |key: ClosedKey| {
-            if by.value(&key) == value { self.order(&key).filter(&is_wanted) } else { None }
+        kept.start.max(kept.end.saturating_sub(self.recent_max))..kept.end
+    }
+
+    /// `numbers` are those of the recent keys, or of all.
+    fn find_named_among(&self, name: &ClientOrderId, numbers: Range<u64>) -> Option<Order> {
+        let forgotten = self.forgotten_names().find(|(forgotten, _)| forgotten == name);
+        let first = forgotten.map_or(0, |(_, next)| next).clamp(numbers.start, numbers.end);
+        let NameHash(hash) = NameHash::of(name);
+        let named_order = |key: ClosedKey| {
+            if key.name_hash != hash {
+                return None;
+            }
+            self.order(&key).filter(|order| order.client_order_id == *name)
         };
-        let scan_from = |number: u64| {
-            let keys = self.keys.range((number - kept.start) as usize..self.keys.len());
-            keys.rev().find_map(wanted_order)
-        };
-        if kept.end - first <= SCANNED_KEYS {
+        let scan_from = |number: u64| self.keys_from(number).rev().find_map(named_order);
+        if numbers.end - first <= SCANNED_KEYS {
             return scan_from(first);
         }
-        let slot = &mut self.indexes.borrow_mut()[by as usize];
+        let mut indexes = self.indexes.borrow_mut();
+        let Indexes { recent_names, all_names, .. } = &mut **indexes.get_or_insert_default();
+        let slot = if numbers == self.recent() { recent_names } else { all_names };
         if slot.is_none()
-            && let Some(order) = scan_from(kept.end - SCANNED_KEYS)
+            && let Some(order) = scan_from(numbers.end - SCANNED_KEYS)
         {
             return Some(order);
         }
-        *slot = self.updated_index(by, slot.take());
+        *slot = self.updated_index(&numbers, slot.take());
         let Some(index) = slot else { return scan_from(first) };
-        let numbers = index.candidates(value).take_while(|number| *number >= first);
-        numbers.filter_map(|number| self.keys.by_number(number)).find_map(wanted_order)
+        let candidates = index.candidates(hash.into()).take_while(|number| *number >= first);
+        candidates.filter_map(|number| self.keys.by_number(number)).find_map(named_order)
+    }
+
+    fn keys_from(&self, number: u64) -> impl DoubleEndedIterator<Item = ClosedKey> {
+        self.keys.range((number - self.keys.numbers().start) as usize..self.keys.len())
     }
 
     /// Returns `None` if a key is damaged. An index without it would hide the damage from later searches.
-    fn updated_index(&self, by: SearchBy, index: Option<Box<RowIndex>>) -> Option<Box<RowIndex>> {
-        let kept = self.keys.numbers();
-        let index = index.filter(|index| index.can_cover(&kept));
-        let mut index =
-            index.unwrap_or_else(|| Box::new(RowIndex::new(kept.start, self.keys.len())));
-        let new_keys = self.keys.range((index.end() - kept.start) as usize..self.keys.len());
-        new_keys.for_each(|key| index.push(by.value(&key)));
-        Some(index).filter(|index| index.end() == kept.end)
+    fn updated_index(&self, numbers: &Range<u64>, index: Option<RowIndex>) -> Option<RowIndex> {
+        let count = (numbers.end - numbers.start) as usize;
+        let index = index.filter(|index| index.can_cover(numbers));
+        let mut index = index.unwrap_or_else(|| RowIndex::new(numbers.start, count));
+        self.keys_from(index.end()).for_each(|key| index.push(key.name_hash.into()));
+        Some(index).filter(|index| index.end() == numbers.end)
     }
 
-    /// An open order has given this client order id up. Older orders must not appear under it in its place.
+    /// An open order has given this client order id up. Recent orders must not appear under it in its place.
     pub(crate) fn forget_name(&mut self, name: &ClientOrderId) {
-        if self.find_named(name).is_some() {
-            let numbers = self.keys.numbers();
-            self.forgotten.retain(|(other, next)| other != name && *next > numbers.start);
-            self.forgotten.push((*name, numbers.end));
+        let recent = self.recent();
+        if self.find_named_among(name, recent.clone()).is_some() {
+            self.forgotten.retain(|(other, next)| other != name && *next > recent.start);
+            self.forgotten.push((*name, recent.end));
         }
     }
 
-    /// The names that hide a kept order.
+    /// The names that hide a recent order.
     pub(crate) fn forgotten_names(&self) -> impl Iterator<Item = (ClientOrderId, u64)> {
-        self.forgotten.iter().copied().filter(|(_, next)| *next > self.keys.numbers().start)
+        let first_recent = self.recent().start;
+        self.forgotten.iter().copied().filter(move |(_, next)| *next > first_recent)
+    }
+
+    /// Appends those of the other orders that have fills.
+    pub(crate) fn copy_filled_from(&mut self, other: &ClosedOrders) {
+        for number in other.keys.numbers() {
+            let Some(key) = other.keys.by_number(number) else { continue };
+            let Some(order) = other.order(&key).filter(Order::has_fills) else { continue };
+            let is_forgotten = other
+                .forgotten_names()
+                .any(|(name, next)| name == order.client_order_id && number < next);
+            self.push(&order, if is_forgotten { NameHash::NONE } else { NameHash(key.name_hash) });
+        }
+    }
+
+    /// Evicts all but this many orders.
+    pub(crate) fn keep_newest(&mut self, count: usize) {
+        self.keys.keep_newest(count);
+        self.packed.keep_newest(count);
+        self.complete.keep_newest(count);
+        self.detailed.keep_newest(count);
+        // An index never shrinks, so one that is far too large is dropped.
+        if let Some(indexes) = self.indexes.get_mut() {
+            indexes.all_names.take_if(|index| index.capacity() / 4 > count);
+        }
     }
 
     pub(crate) fn restore_forgotten_name(&mut self, name: ClientOrderId, next: u64) {
@@ -268,7 +308,7 @@ impl ClosedOrders {
         }
         let count = self.keys.len() + self.keys.lost();
         let intact = self.keys.iter().rev().take_while(|key| self.order(key).is_some()).count();
-        self.keys.evict(self.keys.len() - intact);
+        self.keys.keep_newest(intact);
         if let Some(rebuilt) = rebuilt.filter(|rebuilt| rebuilt.keys.len() > intact) {
             *self = rebuilt.clone();
         }

@@ -173,10 +173,10 @@ impl Accounts {
             Event::PositionModeSet(it) => self.futures_mut(it.account)?.is_hedged = it.is_hedged,
             Event::AlgoAccepted(it) => {
                 let algos = &mut self.futures_mut(it.request.account)?.algos;
-                algos.insert(AlgoOrder::of(it, stamp), kept.closed_orders_max);
+                algos.insert(AlgoOrder::of(it, stamp), kept);
             }
             Event::AlgoChanged(it) => {
-                self.futures_mut(it.account)?.algos.change(it, stamp, kept.closed_orders_max);
+                self.futures_mut(it.account)?.algos.change(it, stamp, kept);
             }
             &Event::FundsMoved(FundsMoved { account, from, to, amount }) => {
                 self.transferred(account, from, -amount, stamp);

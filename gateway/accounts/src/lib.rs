@@ -3,17 +3,20 @@
 //! Lookups leave out futures unless their names say otherwise (`any_order`, `all_open`, `all_balances`), so a
 //! spot API cannot show them by mistake.
 //!
-//! **Invariants:** an open order is never evicted. The newest closed orders and fills are kept, up to a
-//! configured limit per account and instrument. Order lists are kept likewise, per account.
+//! **Invariants:** an open order is never evicted. The newest closed orders and fills are kept, up to the
+//! limits of [`Kept`]. Orders without fills never evict one with fills.
 
 #[macro_use]
 extern crate protocol;
 
 mod activity;
 mod closed;
+mod closed_key;
+mod fills;
 mod futures;
 mod futures_events;
 mod history;
+mod id_index;
 pub mod ids;
 mod index;
 pub mod limits;
@@ -22,6 +25,7 @@ mod lookahead;
 mod order;
 mod order_rows;
 mod page;
+mod placements;
 mod prefetch;
 mod retention;
 mod row_index;
@@ -35,9 +39,11 @@ mod table;
 mod tests;
 
 pub use activity::{Activity, Amendment, Fill, Gone, Prevented};
+pub use fills::FillPage;
 pub use futures::account::{FillOutcome, FuturesAccount, Income, IncomeKind, Settings, Wallet};
 pub use futures::algos::AlgoOrder;
 pub use futures::margin::{MarginSummary, OpenNotionals, PositionFigures};
+pub use history::Absence;
 pub use index::FrozenOrders;
 pub use lists::{Leg, Lists, OrderList};
 pub use order::Order;
@@ -63,9 +69,10 @@ use protocol::{
 };
 use rustc_hash::{FxHashMap, FxSeededState};
 
-use closed::NameHash;
+use closed_key::NameHash;
 use futures::contracts::Contracts;
 use index::Orders;
+use placements::Placements;
 use retention::push_bounded;
 use table::AccountTable;
 
@@ -106,8 +113,8 @@ impl Account {
     pub fn recent_instruments(&self) -> Vec<InstrumentId> {
         let mut latest =
             Vec::from_iter(self.activity.iter().filter_map(|(instrument, activity)| {
-                let keys = activity.closed.keys();
-                Some((keys.get(keys.len().checked_sub(1)?)?.order, *instrument))
+                let last = activity.closed().into_iter().filter_map(|list| list.keys().back());
+                Some((last.max_by_key(|key| (key.closed, key.order))?.order, *instrument))
             }));
         latest.sort_unstable();
         latest.into_iter().rev().map(|(_, instrument)| instrument).collect()
@@ -237,6 +244,7 @@ pub struct Accounts {
     names: HashMap<AccountName, AccountId>,
     pub keys: HashMap<ApiKey, Key, FxSeededState>,
     orders: Orders,
+    placements: Placements,
     fees: Fees,
     pub limits: VenueLimits,
     pub short_sales: ShortSales,
@@ -267,6 +275,7 @@ impl Accounts {
             names: HashMap::new(),
             keys: HashMap::with_hasher(FxSeededState::with_seed(seed)),
             orders: Orders::default(),
+            placements: Placements::new(retention.placements_max()),
             fees: Fees::default(),
             limits: VenueLimits::default(),
             short_sales: ShortSales::default(),
@@ -312,10 +321,10 @@ impl Accounts {
         Accounts {
             accounts,
             balances,
-            skipped_ids: self.skipped_ids,
             names: self.names.clone(),
             keys: self.keys.clone(),
             orders,
+            placements: Placements::new(0),
             fees: self.fees.clone(),
             short_sales: self.short_sales.clone(),
             history: History::None,
@@ -484,6 +493,12 @@ impl Accounts {
                 let rates = Rates { maker: event.maker, taker: event.taker };
                 match event.scope {
                     FeeScope::Venue => self.fees.venue = rates,
+                    FeeScope::Instrument if event.is_removal() => {
+                        self.fees.instruments.remove(&event.instrument);
+                    }
+                    FeeScope::Account if event.is_removal() => {
+                        self.fees.accounts.remove(&event.account);
+                    }
                     FeeScope::Instrument => {
                         self.fees.instruments.insert(event.instrument, rates);
                     }
@@ -524,6 +539,7 @@ impl Accounts {
             let activity = account.activity(order.instrument, self.retention);
             activity.is_contract = order.contract.is_some();
             activity.open.insert(id, NameHash::of(&name));
+            self.placements.push(&order);
         }
         self.orders.insert(order);
     }
@@ -544,6 +560,7 @@ impl Accounts {
     /// Marks what was closed up to `stamp` as unknown, including order lists up to `last`.
     /// Income so far is dropped: a snapshot repeats old transfers, but not their times.
     pub fn begin_after(&mut self, stamp: Stamp, last: OrderListId) {
+        self.placements.clear();
         for account in self.accounts.iter_mut() {
             account.known_from = stamp;
             account.futures.income.clear();
@@ -672,11 +689,8 @@ impl Accounts {
     }
 
     fn evict(&mut self) {
-        let retention = self.retention.closed_orders_max;
-        for account in self.overfull_lists.drain(..) {
-            if let Some(account) = self.accounts.get_mut(account) {
-                account.lists.settle(retention);
-            }
+        while let Some(account) = self.overfull_lists.pop() {
+            self.evict_lists(account);
         }
         for index in 0..self.just_closed.len() {
             let id = self.just_closed[index];
@@ -708,7 +722,9 @@ impl Accounts {
         };
         let Some(account) = self.accounts.get_mut(order.account) else { return };
         if let Some(activity) = account.activity.get_mut(&order.instrument) {
-            activity.closed.forget_name(&order.client_order_id);
+            for list in activity.closed_mut() {
+                list.forget_name(&order.client_order_id);
+            }
             activity.open.entry(id).and_modify(|hash| *hash = NameHash::of(name));
         }
         self.change(id, |order| order.client_order_id = *name);

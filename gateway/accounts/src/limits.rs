@@ -135,15 +135,8 @@ impl RateLimitStatus {
             RateLimitInterval::Minute => 'M',
             RateLimitInterval::Day => 'D',
         };
-        HeaderSuffix(self.interval_count, letter)
-    }
-}
-
-struct HeaderSuffix(u32, char);
-
-impl fmt::Display for HeaderSuffix {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}{}", self.0, self.1)
+        let count = self.interval_count;
+        fmt::from_fn(move |f| write!(f, "{count}{letter}"))
     }
 }
 

@@ -7,6 +7,8 @@ use protocol::event::OrderListAccepted;
 use protocol::{AccountId, InstrumentId, OrderId, OrderListId, OrderListKind, Stamp};
 use rustc_hash::FxSeededState;
 
+use crate::retention::push_bounded;
+
 /// One order of a list. The list may be kept after its orders are evicted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Leg {
@@ -69,6 +71,8 @@ pub struct Lists {
     lists: BTreeMap<OrderListId, OrderList>,
     /// Closed lists, in the order of closing.
     closed: VecDeque<OrderListId>,
+    /// Those that have left `closed`, and have fills.
+    executed: VecDeque<OrderListId>,
     // Seeded: clients choose these ids.
     by_client_order_id: HashMap<ClientOrderId, OrderListId, FxSeededState>,
     /// The newest evicted list, and when the last evicted list was closed.
@@ -80,6 +84,7 @@ impl Lists {
         Lists {
             lists: BTreeMap::new(),
             closed: VecDeque::new(),
+            executed: VecDeque::new(),
             by_client_order_id: HashMap::with_hasher(FxSeededState::with_seed(seed)),
             evicted: (OrderListId(0), Stamp(0)),
         }
@@ -117,7 +122,7 @@ impl Lists {
     /// Returns the open lists, then the closed ones in the order of closing.
     pub(super) fn in_order(&self) -> impl Iterator<Item = &OrderList> {
         let open = self.lists.values().filter(|list| !list.is_done);
-        open.chain(self.closed.iter().filter_map(|id| self.lists.get(id)))
+        open.chain(self.executed.iter().chain(&self.closed).filter_map(|id| self.lists.get(id)))
     }
 
     /// Restores a saved list. Returns `true` if the closed lists now exceed the limit.
@@ -157,16 +162,34 @@ impl Lists {
         self.closed.len() > closed_max
     }
 
-    /// Evicts the closed lists above the limit, oldest first.
-    pub(super) fn settle(&mut self, closed_max: usize) {
-        while self.closed.len() > closed_max
-            && let Some(oldest) = self.closed.pop_front()
-        {
-            let Some(evicted) = self.lists.remove(&oldest) else { continue };
-            self.begin_after(evicted.updated, evicted.id);
-            if self.by_client_order_id.get(&evicted.client_order_id) == Some(&oldest) {
-                self.by_client_order_id.remove(&evicted.client_order_id);
-            }
+    pub(super) fn executed_count(&self) -> usize {
+        self.executed.len()
+    }
+
+    /// Restores that the oldest closed lists have fills. Returns `false` if there are not that many.
+    pub(super) fn mark_executed(&mut self, count: usize, executed_max: usize) -> bool {
+        let are_enough = count <= self.closed.len();
+        if are_enough {
+            (0..count).for_each(|_| self.evict_excess(true, executed_max));
+        }
+        are_enough
+    }
+
+    /// Returns the oldest closed list if they exceed the limit.
+    pub(super) fn excess(&self, closed_max: usize) -> Option<&OrderList> {
+        self.get(*self.closed.front().filter(|_| self.closed.len() > closed_max)?)
+    }
+
+    /// Evicts the list of [`Lists::excess`]. One with fills is kept longer.
+    pub(super) fn evict_excess(&mut self, has_fills: bool, executed_max: usize) {
+        let mut oldest = self.closed.pop_front();
+        if has_fills {
+            oldest = oldest.and_then(|id| push_bounded(&mut self.executed, id, executed_max));
+        }
+        let Some(evicted) = oldest.and_then(|id| self.lists.remove(&id)) else { return };
+        self.begin_after(evicted.updated, evicted.id);
+        if self.by_client_order_id.get(&evicted.client_order_id) == Some(&evicted.id) {
+            self.by_client_order_id.remove(&evicted.client_order_id);
         }
     }
 }

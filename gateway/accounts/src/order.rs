@@ -205,6 +205,10 @@ impl Order {
         self.updated = stamp;
     }
 
+    pub const fn has_fills(&self) -> bool {
+        !self.executed.is_zero()
+    }
+
     /// Pending orders of a list are open, too.
     pub const fn is_open(&self) -> bool {
         matches!(

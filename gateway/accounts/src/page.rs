@@ -27,6 +27,20 @@ pub struct Page {
 }
 
 impl Page {
+    pub const fn newest(limit: usize) -> Page {
+        Page { from: 0, start: Stamp(0), end: Stamp::NEVER, is_from_start: false, limit }
+    }
+
+    /// Returns the first or the last `limit` rows, in their order. The others are not read, and so not decoded.
+    pub fn cut<T>(&self, rows: impl DoubleEndedIterator<Item = T>) -> Vec<T> {
+        if self.is_from_start {
+            return rows.take(self.limit).collect();
+        }
+        let mut newest = Vec::from_iter(rows.rev().take(self.limit));
+        newest.reverse();
+        newest
+    }
+
     /// Leaves out the rows after this time.
     pub fn up_to(self, end: Stamp) -> Page {
         Page { end: self.end.min(end), ..self }

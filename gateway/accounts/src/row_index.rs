@@ -31,6 +31,11 @@ impl RowIndex {
         RowIndex { first, count: 0, seed, newest: entries(), earlier: entries() }
     }
 
+    /// How many of the newest rows it finds.
+    pub fn capacity(&self) -> usize {
+        self.earlier.len()
+    }
+
     /// The number of the row that is added next.
     pub fn end(&self) -> u64 {
         self.first + u64::from(self.count)

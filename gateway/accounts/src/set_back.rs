@@ -16,6 +16,7 @@ pub fn set_time_back(saved: &[u8], files: &SavedFiles, now: Stamp) -> Result<Vec
     for account in accounts.accounts.iter_mut() {
         account.activity.values_mut().for_each(|activity| activity.set_time_back(now));
     }
+    accounts.placements.rows.change_all(|row| row.placed = row.placed.min(now));
     let records = set_records_back(SavedLists::parse(&accounts.save())?.records, now)?;
     Ok(save_lists(&mut accounts.history_lists(), records))
 }
@@ -43,6 +44,7 @@ fn set_records_back(saved: &[u8], now: Stamp) -> Result<Vec<u8>, LoadError> {
             ListState: updated;
             OrderState: created, updated, working, trailing;
             GoneState: placed, closed, filled;
+            FilledOrdersState: placed;
             WalletState: updated;
             PositionState: updated;
             AlgoOrderState: row.created, row.updated, row.triggered;

@@ -59,7 +59,7 @@ impl ShortSales {
         }
     }
 
-    /// Writes nothing for an exchange without short sales, whose views an older build can then read.
+    /// Writes nothing for an exchange without short sales.
     pub(crate) fn save(&self, writer: &mut Writer) {
         if self.rates != MarginRates::default() {
             writer.write(&MarginRatesSet { rates: self.rates });

@@ -136,6 +136,43 @@ record! { 0x03a3, length 8,
     }
 }
 
+record! { 0x03a4, length 8,
+    /// The views have a list of placements, and separate lists for the closed orders with fills.
+    pub struct PlacementsState {
+        pub newest: OrderId,
+    }
+}
+
+record! { 0x03a7, length 8,
+    /// Follows an account's lists. This many of the oldest closed ones are kept because they have fills.
+    pub struct ExecutedListsState {
+        pub account: AccountId,
+        pub count: u32,
+    }
+}
+
+record! { 0x03a5, length 17,
+    /// Follows a [`GoneState`], and is about the closed orders with fills.
+    pub struct FilledOrdersState {
+        pub account: AccountId,
+        pub instrument: InstrumentId,
+        /// When the newest evicted one was placed.
+        pub placed: Stamp,
+        /// Whether they have one more list, for those with details.
+        pub has_details: bool,
+    }
+}
+
+record! { 0x03a6, length 53,
+    /// Like [`ForgottenNameState`], for the closed orders with fills.
+    pub struct ForgottenFilledNameState {
+        pub account: AccountId,
+        pub instrument: InstrumentId,
+        pub name: ClientOrderId,
+        pub below: u64,
+    }
+}
+
 /// The orders that a load has seen.
 #[derive(Default)]
 struct LoadedOrders {
@@ -143,6 +180,7 @@ struct LoadedOrders {
     ids: FxHashMap<u64, u64>,
     /// The last order, if it is closed. Further records may belong to it.
     closed: Option<(OrderId, NameHash)>,
+    has_placements: bool,
 }
 
 /// The accounts as of one command. The open orders are most of the work, so another thread can serialize those.
@@ -180,6 +218,7 @@ impl Accounts {
     fn save_records(&self) -> Writer {
         let mut writer = Writer::default();
         writer.write(&VenueLimitsSet { limits: self.limits });
+        writer.write(&PlacementsState { newest: self.placements.newest });
         if self.skipped_ids > 0 {
             writer.write(&SkippedIdsState { count: self.skipped_ids });
         }
@@ -221,12 +260,31 @@ impl Accounts {
         let saved = SavedLists::parse(bytes)?;
         load(saved.records, FORMAT, |view| accounts.load_record(view, &mut loaded))?;
         accounts.close_loaded_order(&mut loaded);
+        // Whether a list has fills is known only when its orders are loaded.
+        let overfull_lists = std::mem::take(&mut accounts.overfull_lists);
         accounts.settle();
-        saved.load(accounts.history_lists(), files)?;
-        for account in accounts.accounts.iter_mut() {
-            account.activity.values_mut().for_each(|activity| activity.closed.finish_load());
+        saved.load(accounts.saved_lists(loaded.has_placements), files)?;
+        for activity in
+            accounts.accounts.iter_mut().flat_map(|account| account.activity.values_mut())
+        {
+            activity.closed_mut().into_iter().for_each(|list| list.finish_load());
         }
+        if !loaded.has_placements {
+            accounts.upgrade_history();
+        }
+        overfull_lists.into_iter().for_each(|account| accounts.evict_lists(account));
         Ok(accounts)
+    }
+
+    /// Converts the history of views up to version 0.11.
+    fn upgrade_history(&mut self) {
+        self.placements.newest = self.newest_open_order();
+        for activity in self.accounts.iter_mut().flat_map(|account| account.activity.values_mut()) {
+            activity.separate_filled_orders();
+            let keys = activity.closed().into_iter().flat_map(|list| list.keys().iter());
+            self.placements.newest =
+                keys.map(|key| key.order).fold(self.placements.newest, Ord::max);
+        }
     }
 
     /// Loads one record. Returns `false` if it contradicts earlier records.
@@ -262,13 +320,40 @@ impl Accounts {
             GoneState::KIND => {
                 let GoneState { account, instrument, placed, closed, filled } = view.decode()?;
                 let activity = self.activity(account, instrument);
-                activity.map(|it| it.missing = Gone { placed, closed, filled }).is_some()
+                let missing = Gone { placed, closed, filled, placed_with_fills: Stamp(0) };
+                activity.map(|activity| activity.missing = missing).is_some()
+            }
+            PlacementsState::KIND => {
+                self.placements.newest = view.decode::<PlacementsState>()?.newest;
+                loaded.has_placements = true;
+                true
+            }
+            FilledOrdersState::KIND => {
+                let FilledOrdersState { account, instrument, placed, has_details } =
+                    view.decode()?;
+                let Some(activity) = self.activity(account, instrument) else { return Ok(false) };
+                activity.missing.placed_with_fills = placed;
+                activity.filled.has_details = has_details;
+                true
+            }
+            ForgottenFilledNameState::KIND => {
+                let ForgottenFilledNameState { account, instrument, name, below } =
+                    view.decode()?;
+                let Some(activity) = self.activity(account, instrument) else { return Ok(false) };
+                activity.filled.restore_forgotten_name(name, below);
+                true
             }
             KeyState::KIND => {
                 let KeyState { key, added } = view.decode()?;
                 self.keys.get_mut(&key).map(|it| it.added = added).is_some()
             }
             ListState::KIND => self.load_list(&view.decode()?),
+            ExecutedListsState::KIND => {
+                let ExecutedListsState { account, count } = view.decode()?;
+                let executed_max = self.retention.executed_max();
+                let lists = self.accounts.get_mut(account).map(|account| &mut account.lists);
+                lists.is_some_and(|lists| lists.mark_executed(count as usize, executed_max))
+            }
             OrderState::KIND => self.load_order(&view.decode()?, loaded),
             PreventionState::KIND => {
                 let PreventionState { order, event } = view.decode()?;
@@ -285,7 +370,7 @@ impl Accounts {
             DetailedOrdersState::KIND => {
                 let DetailedOrdersState { account, instrument } = view.decode()?;
                 let activity = self.activity(account, instrument);
-                activity.map(|activity| activity.closed.has_details = true).is_some()
+                activity.map(|activity| activity.unfilled.has_details = true).is_some()
             }
             FillState::KIND => {
                 let FillState { account, instrument, row } = view.decode()?;
@@ -295,7 +380,7 @@ impl Accounts {
                 let ForgottenNameState { account, instrument, name, below } = view.decode()?;
                 let activity = self.activity(account, instrument);
                 activity
-                    .map(|activity| activity.closed.restore_forgotten_name(name, below))
+                    .map(|activity| activity.unfilled.restore_forgotten_name(name, below))
                     .is_some()
             }
             PreventedState::KIND => {
@@ -348,7 +433,7 @@ impl Accounts {
             AlgoOrderState::KIND => {
                 let AlgoOrderState { row } = view.decode()?;
                 let futures = self.futures_mut(row.request.account);
-                futures.is_some_and(|it| it.algos.insert(row, kept.closed_orders_max))
+                futures.is_some_and(|it| it.algos.insert(row, kept))
             }
             IncomeState::KIND => {
                 let state: IncomeState = view.decode()?;
@@ -454,6 +539,9 @@ fn save_account(writer: &mut Writer, it: &Account) {
     let (list_gone, lists_gone) = it.lists.gone();
     writer.write(&AccountState { account, updated, known_from, list_gone, lists_gone });
     it.lists.in_order().for_each(|list| writer.write(&list_state(list, &it.lists)));
+    if let count @ 1.. = it.lists.executed_count() as u32 {
+        writer.write(&ExecutedListsState { account, count });
+    }
     save_futures(writer, account, &it.futures);
     for order in &it.futures.liquidations {
         let terms = order.contract.unwrap_or(ContractTerms::PLAIN);
@@ -462,13 +550,23 @@ fn save_account(writer: &mut Writer, it: &Account) {
     let mut activities: Vec<_> = it.activity.iter().collect();
     activities.sort_unstable_by_key(|(instrument, _)| **instrument);
     for (instrument, activity) in activities {
-        let Gone { placed, closed, filled } = activity.gone();
+        let Gone { placed, closed, filled, placed_with_fills } = activity.gone();
         let instrument = *instrument;
         writer.write(&GoneState { account, instrument, placed, closed, filled });
-        if activity.closed.has_details {
+        let has_details = activity.filled.has_details;
+        writer.write(&FilledOrdersState {
+            account,
+            instrument,
+            placed: placed_with_fills,
+            has_details,
+        });
+        for (name, below) in activity.filled.forgotten_names() {
+            writer.write(&ForgottenFilledNameState { account, instrument, name, below });
+        }
+        if activity.unfilled.has_details {
             writer.write(&DetailedOrdersState { account, instrument });
         }
-        for (name, below) in activity.closed.forgotten_names() {
+        for (name, below) in activity.unfilled.forgotten_names() {
             writer.write(&ForgottenNameState { account, instrument, name, below });
         }
     }

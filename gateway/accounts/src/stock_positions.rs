@@ -1,7 +1,8 @@
 //! An account's signed positions in stocks, from its balances, debts and open orders.
 
-use protocol::short_sales::{StockPosition, own_price};
-use protocol::{Amount, AssetId, InstrumentId, OrderStatus, Price, Quantity};
+use protocol::futures::mul_div;
+use protocol::short_sales::{OrderGroup, StockPosition, own_price};
+use protocol::{Amount, AssetId, InstrumentId, OrderStatus, Price, Quantity, SCALE, Side};
 
 use crate::{Account, Accounts, Order};
 
@@ -21,6 +22,7 @@ impl Accounts {
         last_price: Price,
     ) -> StockPosition {
         let mut position = StockPosition::new(self.net_balance(account, shares), last_price);
+        let mut at_last = [[Amount::ZERO; OrderGroup::COUNT]; 2];
         let open = account.on(stock).into_iter().flat_map(|activity| activity.open());
         for order in open.filter_map(|id| self.order(id)) {
             if order.status == OrderStatus::PendingNew || self.is_second_of_pair(order) {
@@ -29,7 +31,21 @@ impl Accounts {
             let limit = if order.pegged_price.is_zero() { order.price } else { order.pegged_price };
             let remaining = order.quantity.0.saturating_sub(order.executed.0 + order.prevented.0);
             let price = own_price(order.kind, limit, order.stop_price);
-            position.add_order(order.side, price, Quantity(remaining));
+            let group = OrderGroup::of(order.kind);
+            if price.is_zero() || (order.side == Side::Sell && price <= last_price) {
+                at_last[order.side as usize][group as usize] += Quantity(remaining).into();
+            } else {
+                position.add_order(order.side, group, price, Quantity(remaining));
+            }
+        }
+        // The engine rounds the value of these once for each group.
+        for &side in Side::ALL {
+            for group in OrderGroup::ALL {
+                let quantity = at_last[side as usize][group as usize];
+                let sums = position.open_orders_mut(side, group);
+                sums.quantity += quantity;
+                sums.value += Amount(mul_div(quantity.0, last_price.0.into(), SCALE.into()));
+            }
         }
         position
     }

@@ -1,5 +1,7 @@
 //! Tests of the retention of orders, order lists and income.
 
+mod history;
+
 use protocol::command::{OrderRequest, OrderTerms, account_permission};
 use protocol::event::{AccountDefined, OrderAcceptedWithTerms, OrderListAccepted};
 use protocol::{CloseReason, ExecutionId, OrderKind, OrderListKind, OrderStatus, SCALE, Text};
@@ -131,7 +133,8 @@ fn scattered_cancels_leave_the_same_orders_and_names_before_and_after_a_load() {
         let activity = accounts.account(ALICE).unwrap().on(INSTRUMENT).unwrap();
         let but =
             |evicted: &'static [u64]| (1..=301).filter(|id| !evicted.contains(id)).map(OrderId);
-        assert!(activity.orders().eq(but(&[7, 200])));
+        let kept = accounts.orders_in(ALICE, INSTRUMENT, &Page::newest(usize::MAX));
+        assert!(kept.iter().map(|order| order.id).eq(but(&[7, 200])));
         assert!(activity.open().eq(but(&[7, 64, 200, 290])));
         let named = |name| accounts.find_named(ALICE, INSTRUMENT, &text(name)).map(|it| it.id.0);
         let found = ["name-1", "name-7", "name-64", "name-290"].map(named);
@@ -187,11 +190,8 @@ fn a_name_means_its_latest_order_while_names_come_change_and_go() {
             for name in (0..names).map(|number| format!("name-{number}")) {
                 let expected =
                     latest.get(&name).and_then(|id| accounts.find(ALICE, INSTRUMENT, OrderId(*id)));
-                // Only this search uses no index.
-                assert_eq!(
-                    expected,
-                    latest.get(&name).and_then(|id| accounts.search(OrderId(*id)))
-                );
+                let searched = latest.get(&name).and_then(|id| accounts.search(OrderId(*id)));
+                assert_eq!(expected, searched);
                 let found = accounts.find_named(ALICE, INSTRUMENT, &text(&name));
                 assert_eq!(found.map(|it| it.id), expected.map(|it| it.id), "{name}, step {step}");
             }

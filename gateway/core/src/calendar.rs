@@ -7,9 +7,11 @@ use protocol::calendar::{
     CLOSURES_MAX, Closure, SetTradingCalendar, TradingCalendar, UtcOffset, ZoneName,
 };
 use protocol::command::{CALENDAR_ENTRIES_MAX, Calendar, CalendarEntry};
-use protocol::instrument::Symbol;
+use protocol::instrument::{InstrumentDefinition, Symbol};
 use protocol::trading_day::{PRICE_LIMIT_MAX, SetTradingDays, TradingDay};
 use protocol::{Command, Envelope, InstrumentStatus, Price, SECOND_NS, Stamp, date};
+use user_input::spelling::typos;
+pub use user_input::time::second_of_day as parse_time;
 
 use crate::json::Json;
 
@@ -61,25 +63,6 @@ pub fn days_text(set: u8) -> String {
     items.join(",")
 }
 
-/// Parses `9:30`, `09:30` or `09:30:00` as seconds since midnight.
-pub fn parse_time(text: &str) -> Option<u32> {
-    let parts: Vec<&str> = text.split(':').collect();
-    let number = |text: &str, end: u32| {
-        let is_plain = text.len() == 2 && text.bytes().all(|byte| byte.is_ascii_digit());
-        text.parse::<u32>().ok().filter(|it| is_plain && *it < end)
-    };
-    let (hours, minutes, seconds) = match parts.as_slice() {
-        [hours, minutes] => (hours, minutes, &"00"),
-        [hours, minutes, seconds] => (hours, minutes, seconds),
-        _ => return None,
-    };
-    Some(
-        number(&format!("{hours:0>2}"), 24).filter(|_| !hours.is_empty())? * 3_600
-            + number(minutes, 60)? * 60
-            + number(seconds, 60)?,
-    )
-}
-
 pub fn time_text(second: u32) -> String {
     format!("{:02}:{:02}:{:02}", second / 3_600, second / 60 % 60, second % 60)
 }
@@ -125,9 +108,7 @@ pub fn set_zone(calendar: &mut TradingCalendar, name: &str) -> Result<(), String
         let names = jiff::tz::db().available().map(|known| known.to_string());
         let distance_of = |known: &String| {
             let city = known.rsplit('/').next().unwrap_or_default();
-            let distance =
-                |text: &str| strsim::levenshtein(&text.to_lowercase(), &name.to_lowercase());
-            distance(known).min(distance(city))
+            typos(name, known).min(typos(name, city))
         };
         match names.min_by_key(distance_of) {
             Some(nearest) => format!("{name:?} is no time zone; the nearest is {nearest:?}"),
@@ -221,6 +202,12 @@ impl Schedule {
             has_trading_days: day.is_some(),
             price_limit: day.map_or(0, |day| day.price_limit),
         }
+    }
+
+    /// The schedule of a calendar that says nothing about trading days: a stock has them if it closes.
+    pub fn usual(calendar: TradingCalendar, definition: &InstrumentDefinition) -> Schedule {
+        let has_trading_days = definition.is_stock() && calendar.has_day_ends();
+        Schedule { calendar, has_trading_days, price_limit: 0 }
     }
 
     pub fn check(&self) -> Result<(), &'static str> {

@@ -3,9 +3,10 @@
 use std::borrow::Cow;
 
 use accounts::Accounts;
-use protocol::{MILLISECOND_NS, RateLimitKind, RejectReason};
+use protocol::{InstrumentStatus, MILLISECOND_NS, RateLimitKind, RejectReason};
 
 use crate::json::{Json, TimeUnit};
+use crate::secret_filter::SECRETS;
 use crate::state::access::Throttled;
 use crate::state::limits::{RateLimitExceeded, RateLimitStatus, TooManyOrders};
 use crate::state::rejections::Rejection;
@@ -27,6 +28,9 @@ pub struct ApiError {
     /// The next step for the client's owner, where the code does not tell it. Only the request log shows it,
     /// because responses keep Binance's texts.
     pub advice: Option<Box<str>>,
+    /// The engine's reason, and the instrument's status at that time. The request log tells them before the advice.
+    pub reason: Option<RejectReason>,
+    pub instrument_status: Option<InstrumentStatus>,
 }
 
 impl ApiError {
@@ -46,6 +50,8 @@ impl ApiError {
             retry_after: None,
             parameter: None,
             advice: None,
+            reason: None,
+            instrument_status: None,
         }
     }
 
@@ -190,6 +196,14 @@ impl ApiError {
         ApiError::new(-2015, "Invalid API-key, IP, or permissions for action.")
     }
 
+    pub fn key_format() -> ApiError {
+        ApiError::new(-2014, "API-key format invalid.")
+    }
+
+    pub fn not_supported() -> ApiError {
+        ApiError::new(-1020, "This operation is not supported.")
+    }
+
     pub fn busy() -> ApiError {
         let text = "Server is currently overloaded with other requests. \
                     Please try again in a few minutes.";
@@ -269,20 +283,22 @@ pub fn rejection(json: &mut Json, rejection: &Rejection, accounts: &Accounts) {
     json.text_field("e", "refusal");
     json.time_field("E", rejection.stamp);
     json.number_field("number", rejection.number);
-    match accounts.account(rejection.account) {
-        Some(account) => json.text_field("account", account.name.as_str()),
-        None => json.null_field("account"),
-    }
+    let name = accounts.account(rejection.account).map(|account| account.name.as_str());
+    json.field_or_null("account", name, Json::text_field);
     json.text_field("method", rejection.method);
+    if rejection.is_futures {
+        json.flag_field("isFutures", true);
+    }
     json.object_field("asked", |json| {
-        rejection.params.iter().for_each(|(name, value)| json.text_field(name, value));
+        for (name, value) in &rejection.params {
+            json.text_field(name, &SECRETS.hide(value));
+        }
     });
     json.number_field("code", rejection.code);
-    json.text_field("msg", &rejection.text);
-    match rejection.check {
-        Some(reason) => json.text_field("check", reason.as_str()),
-        None => json.null_field("check"),
-    }
+    let message = SECRETS.hide(&rejection.text);
+    json.text_field("msg", &message);
+    json.text_field("text", rejection.check_text.unwrap_or(message.trim_end_matches('.')));
+    json.field_or_null("check", rejection.check.map(RejectReason::as_str), Json::text_field);
 }
 
 impl From<Failure> for ApiError {
@@ -292,6 +308,9 @@ impl From<Failure> for ApiError {
             Failure::Busy => ApiError::busy(),
             Failure::Standby => ApiError::standby(),
             Failure::Fenced => ApiError::fenced(),
+            Failure::NotUpgraded => {
+                ApiError::new(-1020, "This works once all nodes of the cluster are upgraded.")
+            }
             Failure::Unknown => ApiError::timeout(),
         }
     }

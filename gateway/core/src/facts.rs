@@ -4,9 +4,10 @@ use std::fmt::Debug;
 
 use accounts::{Account, Accounts, Balance};
 use marketdata::Market;
-use protocol::AssetId;
+use protocol::command::account_permission;
 use protocol::event::OrderFilled;
 use protocol::instrument::AssetName;
+use protocol::{Amount, AssetId};
 
 #[derive(Debug, Clone, Copy)]
 pub struct FillFacts {
@@ -25,6 +26,8 @@ impl FillFacts {
 pub struct BalanceFacts {
     pub asset: AssetName,
     pub balance: Balance,
+    /// `None` unless the account may sell short.
+    pub borrowed: Option<Amount>,
 }
 
 impl BalanceFacts {
@@ -36,7 +39,10 @@ impl BalanceFacts {
         market: &Market,
     ) -> BalanceFacts {
         let balance = accounts.balance(account, asset);
-        BalanceFacts { asset: name_of(asset, market), balance }
+        let borrowed = account
+            .may(account_permission::SHORT_SALES)
+            .then(|| accounts.short_sales.borrowed(account.id, asset));
+        BalanceFacts { asset: name_of(asset, market), balance, borrowed }
     }
 }
 

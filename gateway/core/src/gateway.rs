@@ -4,11 +4,11 @@
 
 use std::ops::{Deref, DerefMut};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU32, AtomicU64, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 
 use marketdata::mirror::{ClockCallback, ClockRequest, ClockState};
 use parking_lot::{Mutex, MutexGuard};
-use tokio::sync::{oneshot, watch};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot, watch};
 use tokio::time::Instant;
 
 use crate::options::{Options, Time};
@@ -58,7 +58,8 @@ pub struct Gateway {
     pub admin_task: tokio::sync::Mutex<()>,
     /// A planned stop waits for these, and for those that [`Gateway::admit`] counts.
     pub fix_connections: Arc<SocketCounter>,
-    connections: Arc<AtomicUsize>,
+    /// A permit for each connection that may still be opened.
+    free_connections: Arc<Semaphore>,
     next_connection: AtomicU64,
 }
 
@@ -72,6 +73,7 @@ impl Gateway {
         let shared = Arc::clone(&views.shared);
         assert_eq!(links.len(), shared.options.order_threads);
         let scheduler = Scheduler::new(Arc::clone(&shared.latency), &shared.options);
+        let free_connections = Arc::new(Semaphore::new(shared.options.connections_max));
         let thread = |(index, (link, wake_signal))| OrderThread {
             core: Mutex::new(OrderCore::new(index, link, &views)),
             wake_signal,
@@ -89,7 +91,7 @@ impl Gateway {
             doomed: AtomicU32::new(0),
             admin_task: tokio::sync::Mutex::default(),
             fix_connections: Arc::default(),
-            connections: Arc::default(),
+            free_connections,
             next_connection: AtomicU64::new(1),
         }
     }
@@ -192,13 +194,11 @@ impl Gateway {
 
     /// Counts one more open connection until the guard is dropped. Returns `None` at the limit.
     pub fn admit(&self) -> Option<ConnectionPermit> {
-        let open = self.connections.fetch_add(1, Ordering::AcqRel);
-        let admitted = ConnectionPermit { connections: Arc::clone(&self.connections) };
-        (open < self.options.connections_max).then_some(admitted)
+        Arc::clone(&self.free_connections).try_acquire_owned().ok()
     }
 
     pub fn connections(&self) -> usize {
-        self.connections.load(Ordering::Acquire)
+        self.options.connections_max - self.free_connections.available_permits()
     }
 }
 
@@ -309,13 +309,4 @@ impl Drop for ViewGuard<'_> {
 }
 
 /// Counts as one open connection until it is dropped.
-pub struct ConnectionPermit {
-    connections: Arc<AtomicUsize>,
-}
-
-impl Drop for ConnectionPermit {
-    #[inline]
-    fn drop(&mut self) {
-        self.connections.fetch_sub(1, Ordering::AcqRel);
-    }
-}
+pub type ConnectionPermit = OwnedSemaphorePermit;

@@ -511,6 +511,20 @@ impl Json {
         self.known(name, b"null,");
     }
 
+    /// Writes the field with `write`, or as `null` if it has no value.
+    #[inline]
+    pub fn field_or_null<T>(
+        &mut self,
+        name: &str,
+        value: Option<T>,
+        write: impl FnOnce(&mut Json, &str, T),
+    ) {
+        match value {
+            Some(value) => write(self, name, value),
+            None => self.null_field(name),
+        }
+    }
+
     #[inline(always)]
     pub fn time_field(&mut self, name: &str, stamp: Stamp) {
         self.any_time(Some(name), stamp);

@@ -20,10 +20,8 @@ pub fn write_fidelity(json: &mut Json, it: &Fidelity) {
     json.number_field("lastUpdateId", it.local_update.0);
     json.number_field("updates", it.updates);
     json.number_field("equalUpdates", it.equal_updates);
-    match it.score() {
-        Some(score) => json.text_field("fidelity", &format!("{}.{:02}", score / 100, score % 100)),
-        None => json.null_field("fidelity"),
-    }
+    let score = it.score().map(|score| format!("{}.{:02}", score / 100, score % 100));
+    json.field_or_null("fidelity", score.as_deref(), Json::text_field);
     json.number_field("watchedMs", it.watched_ns / MILLISECOND_NS);
     json.object_field("differedMs", |json| {
         json.number_field("ownOrders", it.own_ns / MILLISECOND_NS);
@@ -58,11 +56,8 @@ pub fn write_policy(json: &mut Json, it: &MirrorPolicy) {
 /// Returns the state of the recorded market's clock. Errors: the exchange uses the system clock.
 pub fn clock(host: &Host) -> Result<String, ApiError> {
     let text = "the clock is the machine's: only that of `outcry serve --market` can be moved";
-    moved(Ok(host
-        .mirrors
-        .as_ref()
-        .and_then(|it| it.clock())
-        .ok_or_else(|| ApiError::new(-1000, text).with_status(404))?))
+    let state = host.mirrors.as_ref().and_then(|mirrors| mirrors.clock());
+    moved(Ok(state.ok_or_else(|| ApiError::new(-1000, text).with_status(404))?))
 }
 
 /// Converts the result of moving the clock to a response.
@@ -75,36 +70,18 @@ pub fn moved(result: Result<ClockState, String>) -> Result<String, ApiError> {
             Speed::MAX => json.word_field("speed", "max"),
             Speed(speed) => json.text_field("speed", &decimal_text(speed.into())),
         }
-        match it.next {
-            Some(next) => json.time_field("next", next),
-            None => json.null_field("next"),
-        }
+        json.field_or_null("next", it.next, Json::time_field);
         json.number_field("played", it.played);
         json.number_field("round", it.round);
-        match &it.end {
-            Some(end) => json.text_field("end", end),
-            None => json.null_field("end"),
-        }
-        match &it.damage {
-            Some(damage) => json.text_field("damage", damage),
-            None => json.null_field("damage"),
-        }
+        json.field_or_null("end", it.end.as_deref(), Json::text_field);
+        json.field_or_null("damage", it.damage.as_deref(), Json::text_field);
         json.time_field("from", it.from);
-        match it.to {
-            Some(to) => json.time_field("to", to),
-            None => json.null_field("to"),
-        }
+        json.field_or_null("to", it.to, Json::time_field);
         json.number_field("candle", it.candle_ns / protocol::MILLISECOND_NS);
         if let Some(session) = it.session {
             json.object_field("session", |json| {
-                json.raw_field(
-                    "utcOffset",
-                    &(i64::from(session.utc_offset_minutes) * 60_000).to_string(),
-                );
-                match session.orders_from {
-                    Some(from) => json.time_field("ordersFrom", from),
-                    None => json.null_field("ordersFrom"),
-                }
+                json.number_field("utcOffset", i64::from(session.utc_offset_minutes) * 60_000);
+                json.field_or_null("ordersFrom", session.orders_from, Json::time_field);
             });
         }
         if !it.books.is_empty() {
@@ -113,6 +90,6 @@ pub fn moved(result: Result<ClockState, String>) -> Result<String, ApiError> {
                 json.number_field("sequence", *sequence);
             });
         }
-        json.raw_field("shift", &it.shift_ms.to_string());
+        json.number_field("shift", it.shift_ms);
     }))
 }

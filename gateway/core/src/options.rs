@@ -135,6 +135,8 @@ pub struct Options {
     pub generated_symbols: Vec<String>,
     /// Set on a stock exchange, for advice.
     pub example_stock: Option<String>,
+    /// The symbols of stocks that are named like pairs, such as ACMEUSD, by the name of their shares. For advice.
+    pub stock_symbols: BTreeMap<String, String>,
     /// The names that the configuration gives to symbols, for the web UI.
     pub names: BTreeMap<String, String>,
     /// It keeps the recent requests of bots, and their problems.
@@ -215,7 +217,7 @@ impl Default for Options {
             closed_orders_max: 4_000,
             fills_max: 4_000,
             listen_keys: false,
-            removed_fields: true,
+            removed_fields: false,
             admin_token: None,
             web_ui_token: None,
             addresses: Vec::new(),
@@ -225,6 +227,7 @@ impl Default for Options {
             demo_folder: None,
             generated_symbols: Vec::new(),
             example_stock: None,
+            stock_symbols: BTreeMap::new(),
             names: BTreeMap::new(),
             plays_generated_markets: false,
             admin_remote: false,

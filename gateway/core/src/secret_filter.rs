@@ -5,16 +5,24 @@ use std::ops::Range;
 use std::sync::LazyLock;
 
 use parking_lot::RwLock;
+use protocol::hex;
 use rustc_hash::FxHashMap;
 
-pub(crate) const HIDDEN: &str = "(hidden)";
+pub const HIDDEN: &str = "(hidden)";
 
 /// Shorter ones would match ordinary words. They are hidden only in the parameters that should have them.
 const SECRET_LENGTH_MIN: usize = 6;
+/// Secrets are hidden this far beyond a cut, so that no part of one is left before it.
+pub(crate) const SECRET_LENGTH_MAX: usize = 1_024;
 /// Listen keys, HMAC signatures and Binance's own keys are longer words than this, and client order ids are shorter.
 const WORD_LENGTH_MAX: usize = 40;
 /// The same for signatures in base64, which may be percent-encoded.
 const BASE64_LENGTH_MAX: usize = 80;
+
+/// How many times a client may have escaped a text, such as a URL inside of a URL.
+const ESCAPE_DEPTH_MAX: usize = 4;
+/// The first byte of an escape in a URL, and of one in JSON.
+const ESCAPE_MARKS: [u8; 2] = *b"%\\";
 
 type Prefix = [u8; SECRET_LENGTH_MIN];
 
@@ -40,6 +48,12 @@ impl Default for KnownSecrets {
 
 impl SecretFilter {
     pub fn add(&self, secret: &[u8]) {
+        if secret.contains(&b' ') {
+            // A form has `+` for each space.
+            self.add(&Vec::from_iter(
+                secret.iter().map(|&byte| if byte == b' ' { b'+' } else { byte }),
+            ));
+        }
         let Some(prefix) = prefix_of(secret) else { return };
         let mut known = self.known.write();
         known.starts[start_index(&prefix)] = true;
@@ -51,14 +65,11 @@ impl SecretFilter {
         }
     }
 
-    /// Replaces the known secrets, and whatever looks like a key or a signature. Case is ignored, because clients
-    /// change it in the names of streams.
+    /// Replaces the known secrets, and whatever looks like a key or a signature, also if they are escaped for a URL or
+    /// for JSON. Case is ignored, because clients change it in the names of streams.
     pub fn hide<'a>(&self, text: &'a str) -> Cow<'a, str> {
         let bytes = text.as_bytes();
-        let mut found = self.known_in(bytes);
-        found.extend(runs_longer_than(WORD_LENGTH_MAX, bytes, u8::is_ascii_alphanumeric));
-        let is_base64 = |byte: &u8| byte.is_ascii_alphanumeric() || b"+/%".contains(byte);
-        found.extend(runs_longer_than(BASE64_LENGTH_MAX, &without_other_escapes(bytes), is_base64));
+        let mut found = self.find(bytes, ESCAPE_DEPTH_MAX);
         if found.is_empty() {
             return Cow::Borrowed(text);
         }
@@ -76,6 +87,31 @@ impl SecretFilter {
         Cow::Owned(String::from_utf8_lossy(&shown).into_owned())
     }
 
+    /// The first characters of a text that is to be [hidden](SecretFilter::hide) later. A long one is searched now,
+    /// because the part of a secret before the cut could not be recognized.
+    pub fn cut(&self, text: &str, length_max: usize) -> String {
+        if text.len() <= length_max {
+            return text.to_owned();
+        }
+        let searched = String::from_iter(text.chars().take(length_max + SECRET_LENGTH_MAX));
+        self.hide(&searched).chars().take(length_max).collect()
+    }
+
+    /// Searches the text as it is, and after undoing its escapes up to `depth` times.
+    fn find(&self, bytes: &[u8], depth: usize) -> Vec<Range<usize>> {
+        let mut found = self.known_in(bytes);
+        found.extend(runs_longer_than(WORD_LENGTH_MAX, bytes, u8::is_ascii_alphanumeric));
+        let is_base64 = |byte: &u8| byte.is_ascii_alphanumeric() || b"+/%".contains(byte);
+        found.extend(runs_longer_than(BASE64_LENGTH_MAX, &without_other_escapes(bytes), is_base64));
+        // One kind at a time, because a secret may itself have what looks like the other.
+        for mark in ESCAPE_MARKS.into_iter().filter(|_| depth > 0) {
+            let Some(Unescaped { bytes, offsets }) = Unescaped::of(bytes, mark) else { continue };
+            let inner = self.find(&bytes, depth - 1);
+            found.extend(inner.into_iter().map(|range| offsets[range.start]..offsets[range.end]));
+        }
+        found
+    }
+
     fn known_in(&self, bytes: &[u8]) -> Vec<Range<usize>> {
         let KnownSecrets { by_prefix, starts } = &*self.known.read();
         let secret_at = |start: usize| {
@@ -90,6 +126,44 @@ impl SecretFilter {
         let prefixes = bytes.array_windows::<SECRET_LENGTH_MIN>().enumerate();
         let candidates = prefixes.filter(|(_, prefix)| starts[start_index(prefix)]);
         candidates.filter_map(|(start, _)| secret_at(start)).collect()
+    }
+}
+
+/// A text whose escapes were undone once.
+struct Unescaped {
+    bytes: Vec<u8>,
+    /// Where each byte begins in the escaped text, and then where that text ends.
+    offsets: Vec<usize>,
+}
+
+impl Unescaped {
+    /// `None` if the text has no escapes that begin with this mark.
+    fn of(escaped: &[u8], mark: u8) -> Option<Unescaped> {
+        if !escaped.contains(&mark) {
+            return None;
+        }
+        let mut bytes = Vec::new();
+        let mut offsets = Vec::new();
+        let mut offset = 0;
+        while offset < escaped.len() {
+            let escape = first_escape(&escaped[offset..]).filter(|_| escaped[offset] == mark);
+            let (byte, length) = escape.unwrap_or((escaped[offset], 1));
+            bytes.push(byte);
+            offsets.push(offset);
+            offset += length;
+        }
+        offsets.push(offset);
+        (bytes.len() < escaped.len()).then_some(Unescaped { bytes, offsets })
+    }
+}
+
+/// If the text begins with an escape: the byte that it stands for, and its length.
+fn first_escape(text: &[u8]) -> Option<(u8, usize)> {
+    match *text {
+        [b'%', high, low, ..] => Some((hex::decode_byte([high, low])?, 3)),
+        [b'\\', b'u', b'0', b'0', high, low, ..] => Some((hex::decode_byte([high, low])?, 6)),
+        [b'\\', byte @ (b'/' | b'"' | b'\\'), ..] => Some((byte, 2)),
+        _ => None,
     }
 }
 
@@ -158,5 +232,24 @@ mod tests {
         assert_eq!(filter.hide(&format!("%22{signature}%22")), format!("%22{HIDDEN}%22"));
         let plain = format!("GET /fapi/v1/leverageBracket alice {}", "x".repeat(36));
         assert_eq!(filter.hide(&plain), plain);
+    }
+
+    #[test]
+    fn an_escaped_secret_is_hidden() {
+        let filter = SecretFilter::default();
+        filter.add(b"a/b c%41-secret");
+        let percent =
+            |text: &str| String::from_iter(text.bytes().map(|byte| format!("%{byte:02x}")));
+        for escaped in [
+            "a%2Fb%20c%2541-secret",
+            "a%2fb+c%2541-secret",
+            "a\\/b c%41\\u002dsecret",
+            &percent("a/b c%41-secret"),
+            &percent(&percent("a/b c%41-secret")),
+            &percent(&"aB3".repeat(20)),
+        ] {
+            let shown = filter.hide(&format!("GET /é%20.{escaped}?%zz%")).into_owned();
+            assert_eq!(shown, format!("GET /é%20.{HIDDEN}?%zz%"), "{escaped}");
+        }
     }
 }

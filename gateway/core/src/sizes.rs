@@ -17,6 +17,8 @@ pub struct Sizes {
     pub long_queries_max: usize,
     /// A longer JSON result is translated to SBE on a thread that may block, because it would delay other clients.
     pub sbe_inline_bytes_max: usize,
+    /// The size of all cached responses.
+    pub cached_bytes_max: usize,
 }
 
 impl Sizes {
@@ -27,6 +29,7 @@ impl Sizes {
         short_slices_max: 20,
         long_queries_max: 4,
         sbe_inline_bytes_max: 8 * 1024,
+        cached_bytes_max: 32 << 20,
     };
 
     pub const TINY: Sizes = Sizes {
@@ -36,5 +39,6 @@ impl Sizes {
         short_slices_max: 2,
         long_queries_max: 2,
         sbe_inline_bytes_max: 64,
+        cached_bytes_max: 4 * 1024,
     };
 }

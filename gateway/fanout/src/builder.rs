@@ -7,7 +7,7 @@
 use std::mem;
 
 use async_nats::Subject;
-use binance_streams::{Relay, StreamPayload};
+use binance_streams::Relay;
 use bus::{EventReader, LoggedEvent};
 use protocol::{Event, Records, RollingHash, Sequence};
 
@@ -127,7 +127,7 @@ impl Writer {
             let position = MessagePosition { sequence: self.sequence, count };
             if position > self.stored.streams {
                 let subject = subject_of(&self.subject, &message.stream);
-                push(window, Id::Stream(position), subject, payload_bytes(&message), 0);
+                push(window, Id::Stream(position), subject, message.payload.as_bytes().to_vec(), 0);
             }
         }
         let records = mem::take(&mut self.records);
@@ -182,10 +182,6 @@ impl Writer {
 
 fn push(window: &mut Window, id: Id, subject: Subject, payload: Vec<u8>, hash: u64) {
     window.push(Message { id, subject, payload: payload.into(), hash, mark: 0 });
-}
-
-fn payload_bytes(message: &StreamPayload) -> Vec<u8> {
-    message.payload.as_bytes().to_vec()
 }
 
 /// Splits records into parts that fit a message. A command is always split in the same way.

@@ -18,9 +18,6 @@ mod position;
 mod publisher;
 mod window;
 
-use std::sync::atomic::Ordering::Relaxed;
-use std::sync::atomic::{AtomicBool, AtomicU64};
-
 use async_nats::rustls::ClientConfig;
 use bus::EventReader;
 use marketdata::Market;
@@ -87,35 +84,15 @@ pub struct StartPoint {
 
 /// The publisher's status and counters.
 #[derive(Debug, Default)]
-pub struct FanoutMetrics {
-    /// This node is the one that publishes.
-    pub is_publishing: AtomicBool,
-    /// JetStream accepts its messages.
-    pub is_connected: AtomicBool,
-    /// The last command whose events JetStream has.
-    pub sequence: AtomicU64,
-    pub messages: AtomicU64,
-    /// Connections and messages that failed.
-    pub failures: AtomicU64,
-    /// Why nothing is published at present, with the next step.
-    problem: Mutex<Option<String>>,
-}
+pub struct FanoutMetrics(Mutex<FanoutState>);
 
 impl FanoutMetrics {
     pub fn state(&self) -> FanoutState {
-        FanoutState {
-            is_publishing: self.is_publishing.load(Relaxed),
-            is_connected: self.is_connected.load(Relaxed),
-            sequence: self.sequence.load(Relaxed),
-            messages: self.messages.load(Relaxed),
-            failures: self.failures.load(Relaxed),
-            problem: self.problem.lock().clone(),
-        }
+        self.0.lock().clone()
     }
 
     fn set_problem(&self, error: Option<&FanoutError>) {
-        let problem = error.map(|error| format!("fan-out: {error}"));
-        *self.problem.lock() = problem;
+        self.0.lock().problem = error.map(|error| format!("fan-out: {error}"));
     }
 }
 

@@ -2,6 +2,7 @@
 //! read its progress from JetStream.
 
 use std::fmt;
+use std::num::ParseIntError;
 use std::str::FromStr;
 
 /// A position after `count` messages of one kind from this command, and after all messages of earlier
@@ -44,26 +45,19 @@ impl fmt::Display for Id {
     }
 }
 
-/// The text is not a valid message id.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct InvalidId;
-
 impl FromStr for Id {
-    type Err = InvalidId;
+    type Err = ParseIntError;
 
-    fn from_str(text: &str) -> Result<Id, InvalidId> {
+    fn from_str(text: &str) -> Result<Id, ParseIntError> {
         let position = |sequence: &str, count: &str| {
-            let sequence = sequence.parse().map_err(|_| InvalidId)?;
-            Ok(MessagePosition { sequence, count: count.parse().map_err(|_| InvalidId)? })
+            Ok(MessagePosition { sequence: sequence.parse()?, count: count.parse()? })
         };
         if let Some((sequence, count)) = text.split_once('.') {
             return position(sequence, count).map(Id::Stream);
         }
         match text.split_once('-') {
             Some((sequence, count)) => position(sequence, count).map(Id::Events),
-            None => {
-                text.parse().map(|it| Id::Events(MessagePosition::after(it))).map_err(|_| InvalidId)
-            }
+            None => Ok(Id::Events(MessagePosition::after(text.parse()?))),
         }
     }
 }
@@ -105,7 +99,7 @@ mod tests {
             assert_eq!((id.to_string().as_str(), text.parse()), (text, Ok(id)));
         }
         for wrong in ["", "a", "1.", ".1", "1-", "-1", "1.2.3", "1-2-3", "1 "] {
-            assert_eq!(wrong.parse::<Id>(), Err(InvalidId), "{wrong}");
+            assert!(wrong.parse::<Id>().is_err(), "{wrong}");
         }
     }
 

@@ -112,20 +112,20 @@ impl Publisher {
                 thread::park_timeout(FIRST_WAIT);
                 continue;
             }
-            self.metrics.is_publishing.store(true, Ordering::Relaxed);
-            let before = self.metrics.messages.load(Ordering::Relaxed);
+            self.metrics.0.lock().is_publishing = true;
+            let before = self.metrics.0.lock().messages;
             let ended = self.session();
-            self.metrics.is_connected.store(false, Ordering::Relaxed);
+            self.metrics.0.lock().is_connected = false;
             let failure = match ended {
                 Ok(SessionEnd::Stopped) => return,
                 Ok(SessionEnd::NoLongerPublisher) => {
-                    self.metrics.is_publishing.store(false, Ordering::Relaxed);
+                    self.metrics.0.lock().is_publishing = false;
                     continue;
                 }
                 Err(failure) => failure,
             };
-            self.metrics.failures.fetch_add(1, Ordering::Relaxed);
-            if self.metrics.messages.load(Ordering::Relaxed) != before {
+            self.metrics.0.lock().failures += 1;
+            if self.metrics.0.lock().messages != before {
                 wait = FIRST_WAIT;
             }
             if !failure.is_transient() {
@@ -163,7 +163,7 @@ impl Publisher {
                 Some(work) => work,
                 None => self.begin(&stored)?,
             };
-            self.metrics.is_connected.store(true, Ordering::Relaxed);
+            self.metrics.0.lock().is_connected = true;
             self.update_metrics(&work.window);
             let ended = self.publish(&mut connection, &mut work).await;
             self.pool.learn(connection.peers());
@@ -282,7 +282,7 @@ impl Publisher {
         acks.pop_front();
         connection.acknowledge(response)?;
         window.pop();
-        self.metrics.messages.fetch_add(1, Ordering::Relaxed);
+        self.metrics.0.lock().messages += 1;
         self.update_metrics(window);
         if !std::mem::take(&mut self.logged_errors).is_empty() {
             self.metrics.set_problem(None);
@@ -296,6 +296,6 @@ impl Publisher {
         // A command that is only partly stored does not count.
         let is_complete = events == MessagePosition::after(events.sequence);
         let last_complete = events.sequence.saturating_sub(u64::from(!is_complete));
-        self.metrics.sequence.store(last_complete, Ordering::Relaxed);
+        self.metrics.0.lock().sequence = last_complete;
     }
 }

@@ -9,11 +9,11 @@ use gateway_core::error::ApiError;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use tokio::time::{Instant, timeout};
+use user_input::duration;
 
 use crate::faults::Faults;
 use crate::lane::{Lane, WantedFixPorts};
 use crate::rule::check::VenueNames;
-use crate::rule::fields::duration;
 use crate::rule::target::recorded_methods;
 use crate::rule::{Definition, Rule};
 use crate::rule_set::Entry;
@@ -141,8 +141,9 @@ fn paging(query: &str) -> Result<(u64, Duration), ApiError> {
         return Err(invalid(format!("there is no parameter {name:?}: use after and wait")));
     }
     let after = query_value(query, "after").map_or(Ok(0), |it| it.parse());
-    let seconds = query_value(query, "wait").unwrap_or_else(|| "0".to_owned());
-    let wait = duration(&format!("{seconds}s")).filter(|it| *it <= WAIT_MAX);
+    let wait = query_value(query, "wait").unwrap_or_else(|| "0".to_owned());
+    let wait = duration::parse(&wait).or_else(|| duration::parse(&format!("{wait}s")));
+    let wait = wait.filter(|wait| *wait <= WAIT_MAX);
     Ok((
         after.map_err(|_| invalid("after: use the number of the last item that you have"))?,
         wait.ok_or_else(|| invalid(format!("wait: use 0 to {} seconds", WAIT_MAX.as_secs())))?,

@@ -3,17 +3,10 @@
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
-use crate::rule::target::FUTURES_EVENTS;
+use crate::rule::target::{FUTURES_EVENTS, USER_EVENTS};
 
 /// The name under which user data is recorded.
 pub(crate) const USER: &str = "user";
-const USER_EVENTS: [&str; 5] = [
-    "executionReport",
-    "listStatus",
-    "outboundAccountPosition",
-    "balanceUpdate",
-    "eventStreamTerminated",
-];
 
 /// An event of user data or of a market stream.
 #[derive(Debug, Default, PartialEq, Eq)]

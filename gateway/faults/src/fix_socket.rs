@@ -8,6 +8,7 @@ mod inbound;
 mod logon;
 mod outbound;
 mod reports;
+mod request_log;
 mod requests;
 #[cfg(test)]
 mod tests;
@@ -30,6 +31,7 @@ use crate::lane::FixPort;
 use crate::request::{Outcome, Request};
 use crate::rule::types::{Cut, Executed, Via};
 use logon::Logon;
+pub use request_log::FixRequestLog;
 use requests::FixRequest;
 
 /// The dialects' own translation of an order message to the parameters of REST. The flag is set for standard FIX.
@@ -55,6 +57,7 @@ pub struct FixInterceptor {
     /// Requests that the session has got and not responded to, oldest first.
     running: VecDeque<Call>,
     numbers: Option<Numbers>,
+    dropped: Vec<u32>,
 }
 
 struct Held {
@@ -119,6 +122,7 @@ impl FixInterceptor {
             held_bytes: 0,
             running: VecDeque::new(),
             numbers: None,
+            dropped: Vec::new(),
         }
     }
 

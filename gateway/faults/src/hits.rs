@@ -8,6 +8,7 @@ use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 
 use binance_futures::streams::is_like_listen_key;
 use gateway_core::json::{Json, TimeUnit};
+use gateway_core::secret_filter::SECRETS;
 use gateway_core::state::OrderState;
 use protocol::Stamp;
 use tracing::warn;
@@ -67,12 +68,13 @@ impl HitDetails<'_> {
             json.time_field("exchangeTime", self.at.time);
             json.text_field("rule", &hit.name);
             json.number_field("match", hit.match_number);
+            let symbol = self.symbol.map(|symbol| SECRETS.hide(symbol));
             let texts = [
                 ("api", self.is_of_futures.then_some("futures")),
                 ("lane", self.lane),
                 ("account", self.account),
                 ("method", Some(self.method)),
-                ("symbol", self.symbol),
+                ("symbol", symbol.as_deref()),
                 ("clientOrderId", self.client_order_id.as_deref()),
             ];
             for (name, text) in texts {
@@ -105,6 +107,8 @@ impl HitDetails<'_> {
 pub(crate) fn response_fields(json: &mut Json, status: u16, body: &str) {
     let body = &hide_value(&hide_value(body, "\"apiKey\":\""), "\"listenKey\":\"");
     let body = &hide_listed_keys(body);
+    // An error may repeat what the client has sent.
+    let body = &*SECRETS.hide(body);
     json.number_field("status", status);
     match is_json(body) && !body.contains('\n') {
         true => json.raw_field("body", body),

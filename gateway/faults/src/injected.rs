@@ -4,39 +4,25 @@ use std::time::Duration;
 
 use axum::http::StatusCode;
 use binance_api::over_the_limit;
-use binance_futures::too_many_futures_orders;
+use binance_futures::{of_any_command, too_many_futures_orders};
 use gateway_core::error::ApiError;
 use gateway_core::state::limits::{RateLimitExceeded, RateLimitStatus, TooManyOrders};
-use protocol::{RateLimitInterval, RateLimitKind, Stamp};
+use protocol::{RateLimitInterval, RateLimitKind, RejectReason, Stamp};
 use serde::de::IgnoredAny;
 use serde_json::Value;
 
 use crate::rule::types::{Api, Failure, NamedError};
 
-/// Errors that only futures have, with their texts.
-const FUTURES_ERRORS: [(i32, &str); 12] = [
+/// The codes of futures whose text is that of a rejection by the engine.
+const FUTURES_REJECTIONS: [i32; 8] = [-2018, -2019, -2021, -2022, -2027, -4118, -5021, -5022];
+/// Other errors that only futures have, with their texts.
+const FUTURES_ERRORS: [(i32, &str); 4] = [
     (-1125, "This listenKey does not exist."),
-    (-2018, "Balance is insufficient."),
-    (-2019, "Margin is insufficient."),
-    (-2021, "Order would immediately trigger."),
-    (-2022, "ReduceOnly Order is rejected."),
-    (-2027, "Exceeded the maximum allowable position at current leverage."),
     (-4088, "User can not place order currently."),
-    (-4118, "ReduceOnly Order Failed. Please check your existing position and open orders."),
     (-4164, "Order's notional must be no smaller than 5 (unless you choose reduce only)."),
     (
         -4400,
         "Futures Trading Quantitative Rules violated, only reduceOnly order is allowed, please try again later.",
-    ),
-    (
-        -5021,
-        "Due to the order could not be filled immediately, the FOK order has been rejected. \
-         The order will not be recorded in the order history",
-    ),
-    (
-        -5022,
-        "Due to the order could not be executed as maker, the Post Only order will be rejected. \
-         The order will not be recorded in the order history",
     ),
 ];
 
@@ -222,6 +208,11 @@ pub(crate) fn usual_error(code: i32, api: Api) -> Option<ApiError> {
         -2013 => ApiError::no_such_order(),
         -2014 => ApiError::new(code, "API-key format invalid."),
         -2015 => ApiError::key(),
+        _ if FUTURES_REJECTIONS.contains(&code) => {
+            let mut errors = RejectReason::ALL.iter().copied().filter_map(of_any_command);
+            let (_, text) = errors.find(|(known, _)| *known == code)?;
+            ApiError::new(code, text)
+        }
         _ => ApiError::new(code, FUTURES_ERRORS.iter().find(|it| it.0 == code)?.1),
     })
 }

@@ -8,8 +8,8 @@ use marketdata::mirror::{ClockRequest, ClockState};
 use protocol::{MILLISECOND_NS, SCALE, Stamp};
 use tokio::sync::{Mutex, oneshot};
 use tokio::time::{Instant, sleep, sleep_until};
+use user_input::duration;
 
-use crate::rule::fields::duration;
 use crate::rule::types::DELAY_MAX;
 
 /// How often a request checks whether a player that lags has caught up.
@@ -17,9 +17,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(1);
 
 /// Parses a latency such as `30ms`.
 pub fn parse_latency(text: &str) -> Result<Duration, String> {
-    let latency = if text == "0" { Some(Duration::ZERO) } else { duration(text) };
-    let is_valid = |it: &Duration| *it <= DELAY_MAX && it.subsec_nanos().is_multiple_of(1_000_000);
-    latency.filter(is_valid).ok_or_else(|| {
+    let latency = duration::whole(text, Duration::from_millis(1)).map(Duration::from_millis);
+    latency.filter(|latency| *latency <= DELAY_MAX).ok_or_else(|| {
         format!("expected whole milliseconds with a unit, such as 30ms or 2s, up to {DELAY_MAX:?}")
     })
 }

@@ -30,10 +30,9 @@ mod state;
 
 pub use admin::handle_admin;
 pub use faults::{Faults, LaneListeners, ServeLane, Settings};
-pub use fix_socket::{FixInterceptor, TranslateOrder};
+pub use fix_socket::{FixInterceptor, FixRequestLog, TranslateOrder};
 pub use http::{Disconnect, handle_http, is_intercepted};
 pub use lane::FixPort;
 pub use latency::{OrderLatency, parse_latency};
 pub use rule::check::{VenueNames, check_name};
-pub use rule::fields::duration as parse_duration;
 pub use rule::{Definition, Rule};

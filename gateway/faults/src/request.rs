@@ -7,6 +7,7 @@ use binance_api::params::Params;
 use binance_api::request::deadline;
 use gateway_core::error::ApiError;
 use gateway_core::json::Json;
+use gateway_core::request_log::{self, FinishedRequest, joined};
 use gateway_core::state::OrderState;
 use gateway_core::state::limits::{ClientId, PeerId, RateLimitUsage};
 use gateway_core::state::stale::RequestFaults;
@@ -60,6 +61,8 @@ pub(crate) struct Request {
     pub(crate) used: RateLimitUsage,
     pub(crate) client: Client,
     method: String,
+    /// For the request log; empty unless a rule hits it.
+    params: String,
     account: Option<String>,
     symbol: Option<String>,
     client_order_id: Option<String>,
@@ -146,6 +149,7 @@ impl Incoming<'_> {
         let order_id =
             ["orderId", "cancelOrderId"].iter().find_map(|it| params.get(it)?.parse().ok());
         Request {
+            params: if plan.hits.is_empty() { String::new() } else { joined(params.pairs()) },
             plan,
             used: RateLimitUsage { weights, ..RateLimitUsage::NOTHING },
             method: label.chars().take(100).collect(),
@@ -236,7 +240,9 @@ impl Request {
     /// Returns the faults that act inside it.
     pub(crate) fn faults(&self) -> RequestFaults {
         let clock_ns = self.plan.clock_ms * MILLISECOND_NS as i64;
-        RequestFaults { rejection: None, clock_ns, stale: self.plan.stale }
+        let replaces_response =
+            matches!(self.plan.exclusive, Some(Action::Fail { .. } | Action::Cut { .. }));
+        RequestFaults { rejection: None, clock_ns, stale: self.plan.stale, replaces_response }
     }
 
     /// Returns what the client gets. `real` is the exchange's response, if there is one.
@@ -324,11 +330,36 @@ impl Request {
             effect: format!("{fate} {result}"),
             ..self.details(real, at)
         };
-        if let Some(log) = state.gateway.shared.request_log.as_ref().filter(|_| !result.is_empty())
-        {
-            log.add_fault(&self.method, self.account.as_deref(), details.effect.clone());
+        match outcome {
+            Outcome::Real(_) => {}
+            Outcome::Injected(injected, _) => self.list(state, Some(injected), &details),
+            Outcome::Cut(..) => self.list(state, None, &details),
         }
         state.log(&self.plan, &details);
+    }
+
+    /// Adds it to the request log, with what the client got.
+    fn list(&self, state: &State, injected: Option<&Injected>, details: &HitDetails<'_>) {
+        let Some(log) = &state.gateway.shared.request_log else { return };
+        // Other responses may have a listen key.
+        let effect = match details.real.filter(|_| self.is_about_orders) {
+            Some((_, body)) => format!("{}. The exchange's response was {body}", details.effect),
+            None => details.effect.clone(),
+        };
+        let has_status = self.client.via != Via::Fix;
+        log.add_finished(&FinishedRequest {
+            via: request_log::Via::Fault,
+            name: &self.method,
+            account: self.account.as_deref(),
+            params: &self.params,
+            status: injected.filter(|_| has_status).map_or(0, Injected::status),
+            code: match injected {
+                Some(Injected::Api(error)) => Some(error.code),
+                _ => None,
+            },
+            is_rejected: false,
+            response: &effect,
+        });
     }
 
     /// Records the response to a request that was executed late, which the client never gets.
@@ -339,6 +370,7 @@ impl Request {
             effect: format!("{verb} late, just before its recvWindow ended"),
             ..self.details(Some(real), state.position())
         };
+        self.list(state, None, &details);
         let hit = self.plan.hits.iter().find(|it| it.effect.is_none());
         hit.into_iter().for_each(|hit| state.log_to_file(details.to_json(hit, 0)));
         self.record_entry(false, None, |json| real_field(json, Some(real)));

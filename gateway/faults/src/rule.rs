@@ -2,7 +2,7 @@
 
 pub(crate) mod check;
 pub(crate) mod describe;
-pub(crate) mod fields;
+mod fields;
 mod parse;
 pub(crate) mod target;
 #[cfg(test)]

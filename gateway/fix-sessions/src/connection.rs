@@ -70,7 +70,7 @@ impl Connection {
     ) -> Result<(Connection, Update), String> {
         let mut response = Outgoing::logon(logon.heartbeat, logon.resets);
         if !logon.resets && !starts_anew && store.may_repeat_numbers(account, &name, logon.number) {
-            return Err("This exchange has taken over from a lost site, and lacks the last messages of this \
+            return Err("After a lost site or a power failure, this exchange may lack the last messages of this \
                         session. Log on with ResetSeqNumFlag (141), and ask for the status of your orders."
                 .into());
         }

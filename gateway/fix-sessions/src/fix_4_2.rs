@@ -20,10 +20,11 @@ pub(crate) const MARKET_ON_CLOSE: u8 = b'5';
 pub(crate) const LIMIT_ON_CLOSE: u8 = b'B';
 
 /// In FIX 4.2 an order expires only when its time is over. For these reasons it is canceled.
-const CANCELING_REASONS: [CloseReason; 6] = [
+const CANCELING_REASONS: [CloseReason; 7] = [
     CloseReason::ImmediateOrCancel,
     CloseReason::FillOrKill,
     CloseReason::NoLiquidity,
+    CloseReason::InsufficientBalance,
     CloseReason::Exchange,
     CloseReason::MarginCall,
     CloseReason::Recall,

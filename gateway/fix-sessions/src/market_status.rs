@@ -6,7 +6,7 @@ use marketdata::{Instrument, Market};
 use protocol::date::day_text;
 use protocol::{InstrumentStatus, Stamp};
 
-use crate::message::{ECHO_LENGTH_MAX, Outgoing};
+use crate::message::{ECHO_LENGTH_MAX, Outgoing, check_length};
 
 /// On the order entry port each update is a command, and all of one change must fit into the gateway's ring.
 const SUBSCRIPTIONS_MAX: usize = 500;
@@ -39,13 +39,8 @@ pub struct StatusRequest {
 
 impl StatusRequest {
     pub fn parse(message: &Message<'_>) -> Result<StatusRequest, Reject> {
-        let text = |tag| {
-            let value = message.required(tag)?;
-            if value.len() > ECHO_LENGTH_MAX {
-                return Err(Reject::value(tag, &format!("at most {ECHO_LENGTH_MAX} bytes long")));
-            }
-            Ok(value.to_owned())
-        };
+        let text =
+            |tag| check_length(tag, message.required(tag)?, ECHO_LENGTH_MAX).map(str::to_owned);
         let action = match message.required(tag::SUBSCRIPTION_REQUEST_TYPE)? {
             "0" => Action::Snapshot,
             "1" => Action::Subscribe,

@@ -121,6 +121,14 @@ pub(crate) fn echoed(value: &str) -> &str {
     &value[..value.floor_char_boundary(ECHO_LENGTH_MAX)]
 }
 
+/// Returns a client's value that is sent back whole, or rejects it as too long.
+pub fn check_length(tag: u32, value: &str, bytes_max: usize) -> Result<&str, Reject> {
+    if value.len() > bytes_max {
+        return Err(Reject::value(tag, &format!("at most {bytes_max} bytes long")));
+    }
+    Ok(value)
+}
+
 /// A message that is kept for resends.
 #[derive(Debug, Clone, Copy)]
 pub struct StoredMessage<'a> {

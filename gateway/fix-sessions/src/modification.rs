@@ -2,7 +2,6 @@
 
 use accounts::Order;
 use protocol::command::{ModifyOrder, ModifyOrderWithDetails, OrderDetails};
-use protocol::rules::{RULES_STOCK_OPERATIONS, RULES_TRADING_DAYS};
 use protocol::{OrderKind, Price, Quantity, Side, TimeInForce};
 
 use crate::rejection::Rejection;
@@ -42,18 +41,14 @@ impl ChangedDetails {
 impl Modification {
     /// Compares the request with its order, which is `None` if it is unknown. Returns `None` if only the price and the
     /// quantity can differ.
-    pub fn check(
-        &self,
-        order: Option<&Order>,
-        rules_version: u32,
-    ) -> Result<Option<ChangedDetails>, Rejection> {
+    pub fn check(&self, order: Option<&Order>) -> Result<Option<ChangedDetails>, Rejection> {
         let Some(order) = order else {
             let is_plain = self.stop_price.is_none() && self.iceberg.is_none();
             return if is_plain { Ok(None) } else { Err(Rejection::unknown_order()) };
         };
         self.check_fixed_fields(order)?;
         let old = ChangedDetails::of(order);
-        let new = self.applied_to(order, rules_version);
+        let new = self.applied_to(order);
         let awaits_stop = order.kind.is_contingent() && order.working.is_none();
         if new.stop_price != old.stop_price && !awaits_stop {
             let text = "StopPx (99) can change only while the order waits for its stop price.";
@@ -67,17 +62,9 @@ impl Modification {
                 "TimeInForce (59) can change only among 0, 1 and 6. Cancel the order and send a new one.",
             ));
         }
-        if rules_version >= RULES_STOCK_OPERATIONS {
-            // An earlier change of the stop price may still be on its way.
-            let states_stop = awaits_stop && self.stop_price.is_some();
-            return Ok(Some(new).filter(|new| states_stop || *new != old));
-        }
-        if new != old {
-            return Err(Rejection::unsupported(
-                "Only Price (44) and OrderQty (38) can change until every node has outcry 0.10.",
-            ));
-        }
-        Ok(None)
+        // An earlier change of the stop price may still be on its way.
+        let states_stop = awaits_stop && self.stop_price.is_some();
+        Ok(Some(new).filter(|new| states_stop || *new != old))
     }
 
     fn check_fixed_fields(&self, order: &Order) -> Result<(), Rejection> {
@@ -98,7 +85,7 @@ impl Modification {
         )))
     }
 
-    fn applied_to(&self, order: &Order, rules_version: u32) -> ChangedDetails {
+    fn applied_to(&self, order: &Order) -> ChangedDetails {
         let mut new = ChangedDetails::of(order);
         new.stop_price = self.stop_price.unwrap_or(order.stop_price);
         // An order without a limit executes at once anyway, so "immediate" says nothing about how long it waits.
@@ -107,8 +94,7 @@ impl Modification {
             new.time_in_force = stated;
             new.details.expire_date = self.details.expire_date;
         }
-        // Under older rules, orders have no account of a customer.
-        if !self.details.customer_account.is_empty() && rules_version >= RULES_TRADING_DAYS {
+        if !self.details.customer_account.is_empty() {
             new.details.customer_account = self.details.customer_account;
         }
         new

@@ -1,9 +1,11 @@
 //! The bodies of execution reports: for the events of an order, and for status requests.
 
-use accounts::{Accounts, Order};
+use accounts::{Absence, Accounts, Order};
 use fix::{Fields, Message, tag};
 use marketdata::Market;
-use protocol::command::{ClientOrderId, ReplaceOrder};
+use protocol::command::{
+    AmendOrder, ClientOrderId, ModifyOrder, ModifyOrderWithDetails, ReplaceOrder,
+};
 use protocol::event::{CommandBegan, OrderFilled};
 use protocol::short_sales::BuyInCause;
 use protocol::{
@@ -24,6 +26,9 @@ pub(crate) mod exec_type {
 
 /// Values of ExecRestatementReason (378).
 const PARTIAL_DECLINE: u8 = b'5';
+
+const AMENDING_COMMANDS: [u16; 3] =
+    [AmendOrder::KIND, ModifyOrder::KIND, ModifyOrderWithDetails::KIND];
 const MARKET_OPTION: u8 = b'8';
 
 /// An order that an event may report on.
@@ -140,6 +145,10 @@ impl Reporter<'_> {
             Event::OrderFilled(it) => {
                 Change { fill: Some(it), ..of(it.execution, exec_type::TRADE) }
             }
+            // After a margin call or a recall, the exchange reduces orders that no request names.
+            Event::OrderAmended(it) if !AMENDING_COMMANDS.contains(&self.command.kind) => {
+                restated(it.execution, PARTIAL_DECLINE)
+            }
             Event::OrderAmended(it) => replaced(it.execution, &it.client_order_id_before),
             Event::OrderReplaced(it) if self.command.kind == ReplaceOrder::KIND => {
                 restated(it.execution, MARKET_OPTION)
@@ -237,15 +246,35 @@ impl Reporter<'_> {
     /// Responds to an OrderStatusRequest with exactly one report.
     pub(crate) fn order_status(
         &self,
+        account: AccountId,
         order: Option<&Order>,
         request: &Message<'_>,
         send: &mut dyn FnMut(&[u8]),
     ) {
         let text = |tag| request.text(tag).ok().flatten();
         let mut body = Vec::new();
-        self.status(order, request, "Unknown order.", &mut Fields(&mut body));
+        let none = if order.is_none() { self.why_not_found(account, request) } else { "" };
+        self.status(order, request, none, &mut Fields(&mut body));
         Fields(&mut body).text(tag::ORD_STATUS_REQ_ID, text(tag::ORD_STATUS_REQ_ID).unwrap_or(""));
         send(&body);
+    }
+
+    fn why_not_found(&self, account: AccountId, request: &Message<'_>) -> &'static str {
+        let id = request.number(tag::ORDER_ID).ok().flatten();
+        let symbol = request.text(tag::SYMBOL).ok().flatten();
+        let instrument = symbol.and_then(|symbol| self.market.by_symbol(symbol));
+        let absence = id
+            .zip(instrument)
+            .map(|(id, instrument)| self.accounts.absence(account, instrument.id, OrderId(id)));
+        match absence {
+            Some(Absence::WithoutFills) => {
+                "-2026 Order was canceled or expired with no executed qty, and has been archived."
+            }
+            Some(Absence::MayHaveFills) => {
+                "-1127 Orders of this age are no longer kept. This one may have had fills."
+            }
+            Some(Absence::NeverPlaced) | None => "Unknown order.",
+        }
     }
 
     /// Responds to an OrderMassStatusRequest with a report for each open order, or with one that there is none.

@@ -8,14 +8,13 @@ use marketdata::Market;
 use protocol::command::{CustomerAccount, OrderDetails, account_permission};
 use protocol::fix_session::FixSessionAction;
 use protocol::number::decimal as decimal_text;
-use protocol::rules::{RULES_FIX_CLIENTS, RULES_TRADING_DAYS};
 use protocol::{
     AccountId, OrderKind, Price, Quantity, SECOND_NS, ShortSale, Side, Text, TimeInForce,
 };
 
 use crate::fix_4_2::{LIMIT_ON_CLOSE, MARKET_ON_CLOSE};
 use crate::market_status::StatusRequest;
-use crate::message::{ECHO_LENGTH_MAX, Outgoing, echoed};
+use crate::message::{ECHO_LENGTH_MAX, Outgoing, check_length, echoed};
 use crate::modification::Modification;
 use crate::rejection::Rejection;
 use crate::reports::PARTICIPATE_DONT_INITIATE;
@@ -122,18 +121,13 @@ pub struct NewOrder<'a> {
 impl NewOrder<'_> {
     /// Takes "fill or kill" from a market order, because the checks of Binance's API do not allow it. Returns whether
     /// the order had it, and its command must get it back.
-    pub fn take_market_fill_or_kill(&mut self, rules_version: u32) -> Result<bool, Rejection> {
+    pub fn take_market_fill_or_kill(&mut self) -> Result<bool, Rejection> {
         if self.kind != OrderKind::Market || self.time_in_force != Some(TimeInForce::Fok) {
             return Ok(false);
         }
         if self.quote_quantity.is_some() {
             return Err(Rejection::unsupported(
                 "Fill or kill needs OrderQty (38), and no CashOrderQty (152).",
-            ));
-        }
-        if rules_version < RULES_FIX_CLIENTS {
-            return Err(Rejection::unsupported(
-                "Fill or kill needs a limit price until every node has outcry 0.11.",
             ));
         }
         self.time_in_force = None;
@@ -198,7 +192,7 @@ pub enum RequestKind<'a> {
 }
 
 impl RequestKind<'_> {
-    /// Fits an order to what its instrument, its account and the rules in force offer. Call it before the request is run.
+    /// Fits an order to what its instrument and its account offer. Call it before the request is run.
     #[inline]
     pub fn adapt(
         &mut self,
@@ -206,7 +200,6 @@ impl RequestKind<'_> {
         market: &Market,
         accounts: &Accounts,
         account: AccountId,
-        rules_version: u32,
     ) {
         let may_sell_short = || {
             accounts.account(account).is_some_and(|own| own.may(account_permission::SHORT_SALES))
@@ -228,7 +221,14 @@ impl RequestKind<'_> {
             _ => return,
         };
         // The order's checks reject an unknown symbol.
-        if market.by_symbol(symbol).is_none_or(|instrument| instrument.day.is_some()) {
+        let Some(instrument) = market.by_symbol(symbol).filter(|listed| listed.day.is_none())
+        else {
+            return;
+        };
+        if instrument.has_day_ends() && self.ends_with_day() {
+            let text = "TimeInForce (59) must be 1, 3 or 4, because the symbol's calendar lacks trading_days = true. \
+                        No value means 0.";
+            *self = RequestKind::Rejected(Rejection::unsupported(text));
             return;
         }
         self.replace_day_with_gtc();
@@ -237,17 +237,21 @@ impl RequestKind<'_> {
             let text =
                 "TimeInForce (59) must be 0, 1, 3 or 4, because the symbol has no trading days.";
             *self = RequestKind::Rejected(Rejection::unsupported(text));
-        } else if rules_version < RULES_TRADING_DAYS
-            && let Some(details) = order.details.take()
-            && details.short_sale != ShortSale::None
-        {
-            *self = RequestKind::Rejected(Rejection::unsupported(
-                "A short sale needs outcry 0.9 on every node.",
-            ));
         }
     }
 
-    /// Without trading days, the day never ends.
+    /// Whether the order would wait, at most until a day or an auction ends.
+    fn ends_with_day(&self) -> bool {
+        let (kind, time_in_force) = match self {
+            RequestKind::New(order) => (order.kind, order.time_in_force),
+            RequestKind::Modify(change) => (change.repeated.kind, change.repeated.time_in_force),
+            _ => return false,
+        };
+        let is_immediate = kind == OrderKind::Market && time_in_force == Some(TimeInForce::Day);
+        !is_immediate && time_in_force.is_some_and(TimeInForce::needs_trading_days)
+    }
+
+    /// On a symbol that never closes, the day never ends.
     #[inline]
     pub fn replace_day_with_gtc(&mut self) {
         match self {
@@ -661,12 +665,7 @@ fn status<'a>(
     code(message, tag::SIDE, SIDES)?;
     let mut request = Outgoing { action, ..Outgoing::new("", |_| {}) };
     for tag in tags {
-        let value = message.text(*tag)?.unwrap_or("");
-        if value.len() > ECHO_LENGTH_MAX {
-            return Err(
-                Reject::value(*tag, &format!("at most {ECHO_LENGTH_MAX} bytes long")).into()
-            );
-        }
+        let value = check_length(*tag, message.text(*tag)?.unwrap_or(""), ECHO_LENGTH_MAX)?;
         fix::Fields(&mut request.body).text(*tag, value);
     }
     Ok(RequestKind::Status(request))

@@ -7,7 +7,7 @@ use fix::frame::FrameError;
 use fix::{Message, Reject, RejectReason, Version, msg_type, tag};
 use protocol::{SECOND_NS, Stamp};
 
-use crate::message::{CompIds, ECHO_LENGTH_MAX, Outgoing};
+use crate::message::{CompIds, ECHO_LENGTH_MAX, Outgoing, check_length};
 
 /// How far SendingTime may be from the exchange's time, in seconds.
 pub(crate) const SENDING_TIME_TOLERANCE_S: u64 = 120;
@@ -294,10 +294,7 @@ impl Session {
             msg_type::HEARTBEAT | msg_type::REJECT | msg_type::BUSINESS_MESSAGE_REJECT => {}
             msg_type::TEST_REQUEST => {
                 let id = message.required(tag::TEST_REQ_ID)?;
-                if id.len() > 4 * ECHO_LENGTH_MAX {
-                    let expected = format!("at most {} bytes long", 4 * ECHO_LENGTH_MAX);
-                    return Err(Reject::value(tag::TEST_REQ_ID, &expected));
-                }
+                check_length(tag::TEST_REQ_ID, id, 4 * ECHO_LENGTH_MAX)?;
                 self.send(Outgoing::new(msg_type::HEARTBEAT, |it| {
                     _ = it.text(tag::TEST_REQ_ID, id)
                 }));

@@ -27,6 +27,7 @@ use rustc_hash::FxHashMap;
 use self::message_queue::MessageQueue;
 use crate::connection_id::ConnectionId;
 use crate::executed::{Executed, ExecutedIds};
+use crate::margin_news::margin_news;
 use crate::message::{Outgoing, StoredMessage};
 use crate::orders::Orders;
 use crate::reports::{ReportedOrders, Reporter};
@@ -178,7 +179,7 @@ pub struct Store {
     executed: FxHashMap<AccountId, ExecutedIds>,
     /// The store began at a snapshot of the engine, so it may lack sessions that other nodes have.
     pub is_incomplete: bool,
-    /// The time of the last forced promotion; 0 if there was none.
+    /// The time of the last forced promotion or loss in a power failure; 0 if there was none.
     forced_at: Stamp,
     command: CommandState,
     reported: ReportedOrders,
@@ -261,11 +262,20 @@ impl Store {
         command: &CommandBegan,
         accounts: &Accounts,
         market: &Market,
+        rules_version: u32,
     ) {
         if self.needs(event) {
             self.changed = [AccountId::NONE; 2];
             self.remember_ids(event, command);
             self.apply_to_sessions(event, command, Reporter { accounts, market, command });
+            if let Some((account, news)) = margin_news(event, market, rules_version) {
+                // It comes among the reports of a close, which a lower limit would drop.
+                let kept_max = self.kept_max.saturating_mul(BURST_FACTOR);
+                for session in self.sessions.get_mut(&account).into_iter().flatten() {
+                    session.push(news.stored(command.stamp), kept_max);
+                }
+                self.changed[0] = account;
+            }
         }
     }
 
@@ -362,7 +372,9 @@ impl Store {
                     self.end_command(command, &state);
                 }
             }
-            Event::Promoted(promoted) if promoted.id_gap > 0 => self.forced_at = command.stamp,
+            Event::Promoted(promoted) if promoted.may_lack_orders() => {
+                self.forced_at = command.stamp
+            }
             Event::GatewayAdmitted(it) => self.disconnect_gateway((it.node, it.slot)),
             _ => {}
         }
@@ -434,7 +446,12 @@ impl Store {
         let mut report = |body: &[u8]| session.push(execution_report(body, stamp), kept_max);
         match update.action {
             FixSessionAction::OrderStatus => {
-                reporter.order_status(order.as_ref(), &Message::parse(body), &mut report);
+                reporter.order_status(
+                    update.account,
+                    order.as_ref(),
+                    &Message::parse(body),
+                    &mut report,
+                );
             }
             FixSessionAction::MassStatus => {
                 reporter.mass_status(update.account, &Message::parse(body), &mut report);

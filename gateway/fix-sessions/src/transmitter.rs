@@ -6,7 +6,7 @@ use std::ops::RangeInclusive;
 use fix::{Header, msg_type, tag};
 use protocol::Stamp;
 
-use crate::message::Outgoing;
+use crate::message::{Outgoing, StoredMessage};
 use crate::store::StoredSession;
 
 /// A numbered message that is ready to be written.
@@ -24,6 +24,11 @@ impl Transmit<'_> {
     pub fn of(number: u32, message: Outgoing) -> Transmit<'static> {
         let Outgoing { msg_type, body, .. } = message;
         Transmit { number, msg_type, body: body.into(), first_sent: None }
+    }
+
+    #[inline]
+    fn stored(number: u32, message: StoredMessage<'_>) -> Transmit<'_> {
+        Transmit { number, msg_type: message.msg_type, body: message.text(), first_sent: None }
     }
 
     /// A SequenceReset that replaces the messages from `first` to before `next`.
@@ -141,12 +146,7 @@ impl Transmitter {
         let number = self.next;
         self.next += 1;
         self.is_finished = message.msg_type == msg_type::LOGOUT;
-        Some(Transmit {
-            number,
-            msg_type: message.msg_type,
-            body: message.text(),
-            first_sent: None,
-        })
+        Some(Transmit::stored(number, message))
     }
 }
 
@@ -162,12 +162,9 @@ impl Resend {
         let resent =
             |number| session.message(number).filter(|it| !msg_type::is_gap_filled(it.msg_type));
         if let Some(message) = resent(number) {
-            let first_sent = Some(message.stamp);
             return Transmit {
-                number,
-                msg_type: message.msg_type,
-                body: message.text(),
-                first_sent,
+                first_sent: Some(message.stamp),
+                ..Transmit::stored(number, message)
             };
         }
         let mut kept = self.next.max(session.first_kept())..=self.last;

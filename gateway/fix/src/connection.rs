@@ -24,7 +24,7 @@ use gateway_core::wire::outbox::Close;
 use gateway_core::wire::protected::ProtectedConnection;
 use gateway_core::wire::socket::{CLOSE_TIMEOUT, EndReason, ReadProgress};
 use gateway_core::wire::threads::{Placement, Thread};
-use gateway_faults::{Faults, FixInterceptor};
+use gateway_faults::{Faults, FixInterceptor, FixRequestLog};
 use tokio::io::{AsyncWrite, AsyncWriteExt};
 use tokio::time::{Instant, sleep_until, timeout};
 
@@ -101,6 +101,7 @@ struct Task<'a> {
     rewriter: Option<Rewriter>,
     /// `None` unless fault injection is enabled.
     interceptor: Option<FixInterceptor>,
+    request_log: FixRequestLog,
     /// When the next message that fault rules hold back is due.
     held_until: Option<Instant>,
     /// A message from the interceptor that the session has deferred, and the faults that it runs with.
@@ -144,6 +145,7 @@ impl<'a> Task<'a> {
             fairness,
             interceptor: faults
                 .map(|it| FixInterceptor::new(it, peer, role.port(), &outbox, order_params)),
+            request_log: FixRequestLog::new(gateway.shared.request_log.clone(), role.port()),
             held_until: None,
             deferred: None,
             client: Client {
@@ -193,6 +195,7 @@ impl<'a> Task<'a> {
         if reason.is_some() {
             self.take_output(true);
         }
+        self.request_log.closed();
         self.interceptor.take().into_iter().for_each(|it| it.closed(reason.is_some()));
         if let Some(reason) = reason {
             let reason =
@@ -335,6 +338,13 @@ impl<'a> Task<'a> {
         if (version == Version::Fix42 || has_recorded_time && !is_sbe) && self.rewriter.is_none() {
             self.rewriter = Some(Rewriter::new(version));
         }
+        if self.session.is_none()
+            && let Some(logon) = self.input.of_unknown_version()
+        {
+            let text = "BeginString (8) must be FIX.4.4 or FIX.4.2.";
+            dialect::reject_logon(self.fix, core, &self.client, &logon, text);
+            return Err(Some(Close::LoggedOut));
+        }
         let held = self.next_intercepted(core);
         let frame = held.as_deref().map(Ok).or_else(|| self.input.next_frame());
         let Some(frame) = frame else { return Ok(false) };
@@ -357,7 +367,12 @@ impl<'a> Task<'a> {
                 dialect::open(self.fix, core, &self.client, version, first, self.rejection.take());
             self.session.iter().for_each(|(_, counts)| counts.opened.increment());
         }
-        let (session, counts) = self.session.as_mut().ok_or(Some(Close::LoggedOut))?;
+        let Some((session, counts)) = &mut self.session else {
+            if let Ok(logon) = frame {
+                self.request_log.received(core, logon);
+            }
+            return Err(Some(Close::LoggedOut));
+        };
         let is_injected = core.request_faults.rejection.is_some();
         let mut garbled = None;
         let is_too_long = frame == Err(FrameError::TooLong);
@@ -377,8 +392,9 @@ impl<'a> Task<'a> {
                 return Ok(true);
             }
         };
-        if frame.is_ok() {
+        if let Ok(bytes) = frame {
             counts.received.increment();
+            self.request_log.received(core, bytes);
         }
         if let Some(error) = garbled {
             session.handle_garbled(core, error, self.input.taken_since(unread));
@@ -490,11 +506,16 @@ impl<'a> Task<'a> {
     fn take_due(&mut self, is_last: bool) -> Forwarded {
         let (outbox, output) = (&self.client.outbox, &mut self.output);
         let Some(interceptor) = self.interceptor.as_mut().filter(|it| it.is_engaged()) else {
-            return outbox.take(output).map_or(Forwarded::Continue(None), Forwarded::Close);
+            let start = output.len();
+            let close = outbox.take(output);
+            self.request_log.sent(&output[start..], &[]);
+            return close.map_or(Forwarded::Continue(None), Forwarded::Close);
         };
         let number = self.session.as_ref().and_then(|(it, _)| it.last_seq_num()).unwrap_or(0);
         forward_with(outbox, is_last, |sent, is_last| {
-            interceptor.forward(sent, number, is_last, output)
+            let forwarded = interceptor.forward(sent, number, is_last, output);
+            self.request_log.sent(sent, interceptor.dropped());
+            forwarded
         })
     }
 

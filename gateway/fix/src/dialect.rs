@@ -52,6 +52,18 @@ pub(crate) fn is_for_standard_fix(core: &OrderGuard<'_>, message: &Message<'_>) 
     message.get(tag::TARGET_COMP_ID) == Some(core.state.shared.options.fix.comp_id.as_bytes())
 }
 
+/// Rejects a Logon that no session can read, in the way of standard FIX.
+pub(crate) fn reject_logon(
+    fix: &Fix,
+    core: &mut OrderGuard<'_>,
+    client: &Client,
+    logon: &Message<'_>,
+    text: &'static str,
+) {
+    let error = ApiError::new(-1000, text);
+    standard::log_on(&fix.standard, core, client, &fix.metrics.standard, logon, Some(error));
+}
+
 /// Creates the session for a connection's first message; `None` if that was garbled. With `rejection`, the
 /// connection cannot be served. Returns `None` if the connection has been rejected.
 pub(crate) fn open(
@@ -73,15 +85,8 @@ pub(crate) fn open(
         return Some((Box::new(session), binance));
     }
     let Some(first) = first else {
-        let garbled = ApiError::new(-1000, "BodyLength (9) or CheckSum (10) is wrong.");
-        standard::log_on(
-            &fix.standard,
-            core,
-            client,
-            &standard,
-            &Message::default(),
-            Some(garbled),
-        );
+        let text = "BodyLength (9) or CheckSum (10) is wrong.";
+        reject_logon(fix, core, client, &Message::default(), text);
         return None;
     };
     let session = standard::log_on(&fix.standard, core, client, &standard, first, rejection)?;

@@ -57,6 +57,18 @@ impl Input {
         self.version
     }
 
+    /// The unread bytes, if they begin a message in a version that no dialect has, and are not for Binance FIX.
+    pub(crate) fn of_unknown_version(&self) -> Option<Message<'_>> {
+        let rest = &self.bytes[self.start..];
+        if !rest.starts_with(b"8=FIX") {
+            return None;
+        }
+        let message = Message::parse(rest);
+        let is_other = message.get(tag::BEGIN_STRING)? != self.version?.as_str().as_bytes();
+        let is_standard = message.get(tag::TARGET_COMP_ID)? != binance::COMP_ID.as_bytes();
+        (is_other && is_standard).then_some(message)
+    }
+
     pub(crate) fn is_sbe(&self) -> bool {
         self.is_sbe == Some(true)
     }

@@ -153,7 +153,7 @@ async fn cluster_route(
 ) -> Response {
     let known = fallback.0.lock().clone();
     match &known.host {
-        Some(host) => admin::handle_on_fallback(&known.options, host, &peer, request).await,
+        Some(host) => admin::handle(&known.options, host, None, &peer, request).await,
         None => fallback.unavailable(),
     }
 }

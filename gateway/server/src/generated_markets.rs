@@ -1,7 +1,7 @@
 //! Plays generated prices on the real clock (docs/internals/decisions/generated-market.md).
 //!
 //! A symbol that is in use gets a trade each second. Any other gets the four prices of its candle once a minute, and
-//! before a new order. A price depends only on the time, so every gateway plays what its own clients use, and needs no
+//! before a new order or a query. A price depends only on the time, so every gateway plays what its own clients use, and needs no
 //! leader for that.
 
 use std::collections::{BTreeSet, HashMap};
@@ -10,29 +10,25 @@ use std::sync::Arc;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use gateway_core::gateway::Gateway;
+use gateway_core::gateway::{Gateway, OrderThread};
 use gateway_core::state::{ViewCore, Views};
 use generator::PricePath;
 use marketdata::{Contract, Instrument};
 use parking_lot::Mutex;
 use protocol::futures::{PriceMode, SetContractPrices, SettleFunding};
 use protocol::price_model::PriceModel;
-use protocol::synthetic::{BookShape, PlayTrades, SourcePoint};
+use protocol::synthetic::PlayTrades;
 use protocol::{
-    Command, Envelope, InstrumentId, InstrumentStatus, MINUTE_NS, Price, Quantity, SECOND_NS, Stamp,
+    Command, Envelope, InstrumentId, InstrumentStatus, MINUTE_NS, Price, SECOND_NS, Stamp,
 };
 use tokio::time::MissedTickBehavior;
 
 use crate::admin;
 
-/// A symbol that somebody begins to read is up to date after at most this long.
+/// A symbol that somebody subscribes to is up to date after at most this long.
 const CHECK_INTERVAL: Duration = Duration::from_millis(100);
 /// The longest time between two ticks of the log, with a margin. A clock that is further ahead is wrong.
 const AHEAD_OF_LOG_MAX_NS: u64 = SECOND_NS * 11 / 10;
-/// The best level of a book has the volume of this many average seconds.
-const DEPTH_SECONDS: u64 = 3;
-/// A side has at most the largest quantity. This leaves room for several levels.
-const DEPTH_MAX: u128 = Quantity::MAX.0 as u128 / 20;
 const OPENING_TIMEOUT: Duration = Duration::from_secs(2);
 /// Prices expire this long after the time that they are for, so that a node that hung sends no old ones.
 const PRICES_TTL_NS: u64 = 5 * SECOND_NS;
@@ -49,32 +45,57 @@ pub(crate) async fn play(gateway: Arc<Gateway>) {
             missed.map_or(Vec::new(), |(path, seconds)| trades(instrument, &path, seconds))
         })
     });
+    let awaited = Arc::clone(&gateway.views().prices_awaited);
     let mut checks = tokio::time::interval(CHECK_INTERVAL);
     checks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
-        checks.tick().await;
+        tokio::select! {
+            _ = checks.tick() => {}
+            () = awaited.notified() => {}
+        }
+        let queries = std::mem::take(&mut gateway.views().awaiting_prices);
         if generated_books(&gateway.views().views).next().is_none() {
             checks.reset_after(crate::tasks::background_interval(CHECK_INTERVAL));
-            continue;
+        } else if can_send(&gateway) {
+            let played = play_due(&gateway, &mut schedule, !queries.is_empty());
+            // What has failed is due again in the next second.
+            let _ = tokio::time::timeout(Duration::from_nanos(PRICES_TTL_NS), played).await;
         }
-        let can_send =
-            gateway.shared.check_is_primary().is_ok() && !gateway.host.node.is_leaderless();
+        if !queries.is_empty() {
+            // If the log cannot be read, the gateway stops.
+            let Ok(mut core) = gateway.current_views() else { return };
+            queries.into_iter().for_each(|query| query(&mut core));
+        }
+    }
+}
+
+fn can_send(gateway: &Gateway) -> bool {
+    gateway.shared.check_is_primary().is_ok()
+        && !gateway.host.node.is_leaderless()
+        && !gateway.host.node.is_stalled()
         // The rest of a full disk is for cancels.
-        if !can_send || gateway.host.node.is_disk_low() {
-            continue;
-        }
-        let taken = gateway.current_views().map(|core| (schedule.take_due(&core), now(&core)));
-        let Ok((due, time)) = taken else { return };
-        let commands = Vec::from_iter(due.into_iter().flat_map(Update::into_commands));
-        let mut responses = Vec::new();
-        for mut command in commands {
-            command.envelope_mut().deadline = Stamp(time.0 + PRICES_TTL_NS);
-            responses.extend(admin::send(&mut gateway.orders(0), command));
-        }
-        // What has failed is due again in the next second.
-        for response in responses {
-            let _ = response.await;
-        }
+        && !gateway.host.node.is_disk_low()
+}
+
+/// Sends the prices that are due, and waits until they are executed.
+async fn play_due(gateway: &Gateway, schedule: &mut Schedule, is_awaited: bool) {
+    let taken = gateway.current_views().map(|core| (schedule.take_due(&core), now(&core)));
+    // If the log cannot be read, the gateway stops.
+    let Ok((due, time)) = taken else { return };
+    let taken_at = Instant::now();
+    let commands = Vec::from_iter(due.into_iter().flat_map(Update::into_commands));
+    let mut responses = Vec::new();
+    for mut command in commands {
+        command.envelope_mut().deadline = Stamp(time.0 + PRICES_TTL_NS);
+        responses.extend(admin::send(&mut gateway.orders(0), command));
+    }
+    for response in responses {
+        let _ = response.await;
+    }
+    // Prices that were sent ahead of an order are no longer due, but may not be executed yet.
+    let has_earlier_order = |thread: &OrderThread| thread.lock().pending.has_older_than(taken_at);
+    while is_awaited && gateway.order_threads.iter().any(has_earlier_order) {
+        tokio::time::sleep(Duration::from_millis(1)).await;
     }
 }
 
@@ -121,11 +142,9 @@ struct Progress {
 }
 
 impl Progress {
-    /// The seconds up to this one that have not been played. Prices from before a trade, a move or this minute would
-    /// be out of place.
+    /// The seconds up to this one that have not been played.
     fn seconds_until(&self, second: u64) -> Range<u64> {
-        let first = (self.sent.max(self.traded) + 1).max(self.model.time.0 / SECOND_NS);
-        first.clamp(second - second % 60, second)..second + 1
+        self.path.missed_seconds(self.sent.max(self.traded), second)
     }
 
     fn take_missed(&mut self, now: Stamp) -> Option<(PricePath, Range<u64>)> {
@@ -244,37 +263,11 @@ impl Update {
 }
 
 fn trades(instrument: InstrumentId, path: &PricePath, seconds: Range<u64>) -> Vec<Command> {
-    let PriceModel { tick, step, volume_per_second, .. } = *path.model();
-    // The sizes of the levels follow from the price and the depth. This changes them while the price stands.
-    let per_mille = u128::from(1_000 + seconds.end % 100);
-    let trades = seconds.map(|second| path.trade(Stamp(second * SECOND_NS)));
-    let points = summary(&Vec::from_iter(trades), step);
+    let end = seconds.end;
+    let points = path.summary(&path.trades(seconds));
     let Some(last) = points.last() else { return Vec::new() };
-    let usual = BookShape::default();
-    let depth = u128::from(volume_per_second.0) * u128::from(DEPTH_SECONDS);
-    let depth = usual.depth_for_tick(depth, last.price, tick).min(DEPTH_MAX) * per_mille / 1_000;
-    let shape = BookShape { depth: Quantity(depth as u64), ..usual };
+    let shape = path.book_shape(end - 1, last.price);
     PlayTrades::parts(instrument, shape, &points).map(Command::from).collect()
-}
-
-/// Reduces trades to the first, the lowest, the highest and the last one, with the same volume.
-fn summary(trades: &[SourcePoint], step: Quantity) -> Vec<SourcePoint> {
-    let indexes = 0..trades.len();
-    let lowest = indexes.clone().min_by_key(|index| trades[*index].price);
-    let highest = indexes.clone().max_by_key(|index| trades[*index].price);
-    let kept = [Some(0), lowest, highest, indexes.last()];
-    let quantity_max = Quantity::MAX.0 / step.0 * step.0;
-    let mut volume = 0;
-    let mut points = Vec::new();
-    for (index, trade) in trades.iter().enumerate() {
-        volume = quantity_max.min(trade.quantity.0.saturating_add(volume));
-        if kept.contains(&Some(index)) {
-            // The engine gives each the time of the command.
-            let quantity = Quantity(std::mem::take(&mut volume));
-            points.push(SourcePoint { quantity, stamp: Stamp(0), ..*trade });
-        }
-    }
-    points
 }
 
 /// The engine leaves the mark and the funding of a mirror to its source. Here the mark follows the trades. A payment

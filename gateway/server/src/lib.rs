@@ -18,13 +18,9 @@ mod readiness;
 pub mod server;
 mod sse;
 mod tasks;
+mod test_report;
 mod view_batches;
 mod web_ui;
 
 pub use apis::Apis;
-
-/// The Python function that points ccxt at the exchange with this URL. The web UI loads the same file, and a test
-/// compares it with the manual.
-pub fn ccxt_recipe(url: &str) -> String {
-    include_str!("../../web/ccxt-recipe.txt").replace("http://127.0.0.1:8080", url)
-}
+pub use test_report::language::Language;

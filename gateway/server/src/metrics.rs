@@ -10,13 +10,12 @@ use std::time::UNIX_EPOCH;
 
 use axum::http::header::{ACCEPT, CONTENT_TYPE};
 use axum::http::{HeaderMap, HeaderValue, StatusCode};
-use axum::response::Response;
+use axum::response::{IntoResponse, Response};
 use gateway_core::Gateway;
 use gateway_core::latency::{STAGES, Totals};
 use gateway_core::state::host::{NodeState, ReportState};
 use gateway_core::state::venues::LogState;
 use gateway_core::state::{NodeFaults, Views};
-use gateway_core::wire::http;
 use gateway_fix::metrics::Counts;
 use marketdata::{ObiDepths, RATIO_DECIMALS};
 use prometheus_client::collector::Collector;
@@ -71,13 +70,9 @@ trait Value {
     fn float(self) -> f64;
 }
 
-/// A number with this many decimal places.
-struct Fixed(i64, u32);
-
-impl Value for Fixed {
-    fn float(self) -> f64 {
-        self.0 as f64 / 10_u64.pow(self.1) as f64
-    }
+/// Returns the value of a number with this many decimal places.
+fn fixed(units: i64, decimals: u32) -> f64 {
+    units as f64 / 10_u64.pow(decimals) as f64
 }
 
 impl Value for u64 {
@@ -207,7 +202,7 @@ pub(crate) fn handle(
     }
     let mut whole = String::new();
     if text::encode(&mut whole, &registry).is_err() {
-        return http::empty(StatusCode::INTERNAL_SERVER_ERROR);
+        return StatusCode::INTERNAL_SERVER_ERROR.into_response();
     }
     let (body, kind) = match is_open {
         true => (whole, OPEN_METRICS),
@@ -468,14 +463,14 @@ fn feeds(metrics: &mut MetricSet, views: &Views) {
     let fresh = channels().map(|(labels, it)| (labels, it.state == FeedState::Synced));
     metrics.each("feed_fresh", fresh);
     let received = || channels().filter(|it| it.1.receive_ns > 0);
-    let lags = received().map(|(labels, it)| (labels, Fixed(it.lag_ns, 9)));
+    let lags = received().map(|(labels, it)| (labels, fixed(it.lag_ns, 9)));
     metrics.each("feed_lag_seconds", lags);
-    let delays = received().map(|(labels, it)| (labels, Fixed(it.delay_ns.cast_signed(), 9)));
+    let delays = received().map(|(labels, it)| (labels, fixed(it.delay_ns.cast_signed(), 9)));
     metrics.each("feed_delay_seconds", delays);
     let imbalances = sources().flat_map(|source| {
         let signals = venues.current(source).signals(&ObiDepths::default());
         signals.into_iter().flat_map(|it| it.imbalances).filter_map(move |(depth, it)| {
-            Some((with(source, "levels", depth.to_string()), Fixed(it?.ratio()?.0, RATIO_DECIMALS)))
+            Some((with(source, "levels", depth.to_string()), fixed(it?.ratio()?.0, RATIO_DECIMALS)))
         })
     });
     metrics.each("feed_obi", imbalances);

@@ -227,8 +227,11 @@ fn routes(apis: &Apis, fix_metrics: Option<Metrics>) -> Router {
         .route("/admin/v1/{*path}", any(admin_route))
         .route("/", any(web_ui_route).with_state(Arc::clone(&apis.spot)))
         .route("/page/{*name}", any(web_ui_route).with_state(Arc::clone(&apis.spot)))
-        .route("/openapi.yaml", get(openapi_route))
-        .route("/asyncapi.yaml", get(asyncapi_route))
+        .route("/openapi.yaml", get(|headers| description::handle(&description::OPENAPI, headers)))
+        .route(
+            "/asyncapi.yaml",
+            get(|headers| description::handle(&description::ASYNCAPI, headers)),
+        )
         .with_state(Arc::clone(&apis.gateway))
         .merge(sse::routes(apis))
         .merge(binance_futures::routes().with_state(Arc::clone(&apis.futures)))
@@ -269,7 +272,7 @@ async fn admin_route(
     ConnectInfo(peer): FromPeer,
     request: Request,
 ) -> Response {
-    admin::handle(&gateway, &peer, request).await
+    admin::handle(&gateway.options, &gateway.host, Some(&gateway), &peer, request).await
 }
 
 async fn web_ui_route(
@@ -278,14 +281,6 @@ async fn web_ui_route(
     request: Request,
 ) -> Response {
     web_ui::handle(&spot, &peer, request).await
-}
-
-async fn openapi_route(headers: HeaderMap) -> Response {
-    description::handle(&description::OPENAPI, headers).await
-}
-
-async fn asyncapi_route(headers: HeaderMap) -> Response {
-    description::handle(&description::ASYNCAPI, headers).await
 }
 
 async fn metrics_route(

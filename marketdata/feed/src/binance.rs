@@ -46,10 +46,12 @@ const PATHS: [&str; 2] = [PUBLIC, MARKET];
 /// Levels per side of the snapshot that checks an idle book.
 const CHECK_LEVELS: u32 = 100;
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Market {
-    Spot,
-    UsdM,
+protocol::text_enum! {
+    #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+    pub enum Market {
+        Spot = "spot",
+        UsdM = "usdm",
+    }
 }
 
 /// One market of Binance, or of an exchange with the same API.
@@ -135,11 +137,17 @@ impl Binance {
     #[must_use]
     pub fn with_snapshots_for(self, levels_kept: usize, books: usize) -> Binance {
         let budget = self.limits().own_weight() as usize;
-        let wanted = reserve::snapshot_levels(levels_kept);
+        let with_reserve = reserve::snapshot_levels(levels_kept);
         let mut chosen = CHECK_LEVELS;
-        for levels in [500, 1_000, 5_000].into_iter().filter(|it| *it <= self.snapshot_levels) {
-            let needs_more = levels_kept == 0 || wanted > chosen as usize;
-            if needs_more && books * (self.weight(levels) as usize) < budget {
+        for levels in [500, 1_000, 5_000] {
+            let start_weight = books * self.weight(levels) as usize;
+            let is_larger_better = if levels_kept == 0 || levels_kept > chosen as usize {
+                start_weight < budget
+            } else {
+                // A reserve is worth less than the weight that a reconnect in the same minute needs.
+                with_reserve > chosen as usize && 2 * start_weight < budget
+            };
+            if is_larger_better && levels <= self.snapshot_levels {
                 chosen = levels;
             }
         }
@@ -187,10 +195,7 @@ impl Venue for Binance {
     }
 
     fn market(&self) -> &'static str {
-        match self.market {
-            Market::Spot => "spot",
-            Market::UsdM => "usdm",
-        }
+        self.market.as_str()
     }
 
     fn limits(&self) -> Limits {
@@ -280,12 +285,17 @@ impl Venue for Binance {
         (self.market == Market::Spot && symbols.len() > 1).then_some((url, 20))
     }
 
-    fn last_trade_request(&self, symbol: &str) -> Option<(String, u32)> {
+    fn recent_trades_request(&self, symbol: &str) -> Option<(String, u32)> {
         let (path, weight) = match self.market {
             Market::Spot => ("/api/v3/aggTrades", 4),
             Market::UsdM => ("/fapi/v1/aggTrades", 20),
         };
-        Some((format!("{}{path}?symbol={}&limit=1", self.rest_url, encoded(symbol)), weight))
+        Some((format!("{}{path}?symbol={}&limit=1000", self.rest_url, encoded(symbol)), weight))
+    }
+
+    fn mark_price_request(&self, symbol: &str) -> Option<(String, u32)> {
+        let url = format!("{}/fapi/v1/premiumIndex?symbol={}", self.rest_url, encoded(symbol));
+        (self.market == Market::UsdM).then_some((url, 1))
     }
 
     fn time_url(&self) -> Option<String> {
@@ -514,7 +524,10 @@ impl<'a> Fields<'a> {
         }
         match self.event.as_deref() {
             Some(b"depthUpdate") => self.update().map(|it| Some(Item::Depth(it))),
-            Some(b"trade" | b"aggTrade") if self.is_off_book => self.other().map(Some),
+            Some(b"trade" | b"aggTrade") if self.is_off_book => {
+                let id = self.trade.or(self.aggregate).unwrap_or(0);
+                Ok(Some(Item::OffBookTrade { symbol: self.symbol()?, id }))
+            }
             Some(b"trade") => self.parsed_trade(self.trade).map(|it| Some(Item::Trade(it))),
             Some(b"aggTrade") => self.parsed_trade(self.aggregate).map(|it| Some(Item::Trade(it))),
             Some(b"bookTicker") => self.quote().map(|it| Some(Item::Quote(it))),

@@ -36,18 +36,22 @@ const ITEMS_MAX: usize = 10_000;
 /// Bitget closes a connection that has not sent this for two minutes.
 const PING: KeepAlive = KeepAlive::Text { text: "ping", every_ns: 25 * SECOND_NS };
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Version {
-    V2,
-    V3,
+protocol::text_enum! {
+    #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+    pub enum Version {
+        V2 = "v2",
+        V3 = "v3",
+    }
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Product {
-    Spot,
-    UsdtFutures,
-    CoinFutures,
-    UsdcFutures,
+protocol::text_enum! {
+    #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+    pub enum Product {
+        Spot = "spot",
+        UsdtFutures = "usdt-futures",
+        CoinFutures = "coin-futures",
+        UsdcFutures = "usdc-futures",
+    }
 }
 
 protocol::text_enum! {
@@ -77,11 +81,7 @@ pub struct Bitget {
 
 impl Bitget {
     pub fn new(version: Version, product: Product, channel: Channel) -> Bitget {
-        let path = match version {
-            Version::V2 => "v2",
-            Version::V3 => "v3",
-        };
-        let ws_url = format!("wss://ws.bitget.com/{path}/ws/public");
+        let ws_url = format!("wss://ws.bitget.com/{version}/ws/public");
         let rest_url = Some("https://api.bitget.com".to_owned());
         Bitget { name: "bitget", version, product, channel, ws_url, rest_url }
     }
@@ -110,27 +110,18 @@ impl Bitget {
         self
     }
 
-    fn product_name(&self) -> &'static str {
-        match self.product {
-            Product::Spot => "spot",
-            Product::UsdtFutures => "usdt-futures",
-            Product::CoinFutures => "coin-futures",
-            Product::UsdcFutures => "usdc-futures",
-        }
-    }
-
     /// The parameter that a v2 request about futures needs.
     fn v2_product(&self) -> String {
         match self.product {
             Product::Spot => String::new(),
-            _ => format!("&productType={}", self.product_name().to_uppercase()),
+            _ => format!("&productType={}", self.product.as_str().to_uppercase()),
         }
     }
 
     /// The URL of a v3 request about one symbol.
     fn v3_url(&self, route: &str, symbol: &str) -> Option<String> {
         let rest_url = self.rest_url.as_ref()?;
-        let category = self.product_name().to_uppercase();
+        let category = self.product.as_str().to_uppercase();
         Some(format!(
             "{rest_url}/api/v3/market/{route}?category={category}&symbol={}",
             encoded(symbol)
@@ -138,7 +129,7 @@ impl Bitget {
     }
 
     fn argument(&self, channel: &str, symbol: &str) -> String {
-        let product = self.product_name();
+        let product = self.product.as_str();
         let symbol = serde_json::Value::from(symbol);
         match self.version {
             Version::V2 => {
@@ -250,12 +241,12 @@ impl Venue for Bitget {
         Some(MetadataRequests { description, last_price })
     }
 
-    fn last_trade_request(&self, symbol: &str) -> Option<(String, u32)> {
+    fn recent_trades_request(&self, symbol: &str) -> Option<(String, u32)> {
         if self.version == Version::V3 {
-            return Some((format!("{}&limit=1", self.v3_url("fills", symbol)?), 1));
+            return Some((format!("{}&limit=100", self.v3_url("fills", symbol)?), 1));
         }
         let path = format!("{}/api/v2/{}/market/fills", self.rest_url.as_ref()?, self.market());
-        Some((format!("{path}?symbol={}{}&limit=1", encoded(symbol), self.v2_product()), 1))
+        Some((format!("{path}?symbol={}{}&limit=100", encoded(symbol), self.v2_product()), 1))
     }
 
     fn time_url(&self) -> Option<String> {
@@ -284,6 +275,10 @@ impl Venue for Bitget {
 
     fn has_consecutive_trade_ids(&self) -> bool {
         false
+    }
+
+    fn has_only_snapshots(&self) -> bool {
+        self.channel != Channel::Books
     }
 
     fn keep_alive(&self) -> KeepAlive {
@@ -460,11 +455,12 @@ impl<'a> Message<'a> {
     }
 }
 
-/// Returns the word that follows one of `names`, as in an error text with `instId:BTCUSDT`.
+/// Returns the word that follows one of `names`, as in v2's `instId:BTCUSDT` or v3's `"symbol":"BTCUSDT"`.
 fn named_in(text: &str, names: &[&str]) -> Option<String> {
-    let (_, value) = names.iter().find_map(|name| text.split_once(name))?;
-    let end = value.find(|it: char| it.is_whitespace() || ",;\"'}".contains(it));
-    Some(value.get(..end.unwrap_or(value.len()))?.to_owned())
+    let unquoted = text.replace(['"', '\''], "");
+    let (_, value) = names.iter().find_map(|name| unquoted.split_once(name))?;
+    let is_end = |character: char| character.is_whitespace() || ",;}".contains(character);
+    value.trim_start().split(is_end).next().map(str::to_owned)
 }
 
 /// Parses one element of `data`. Its own fields determine its type.

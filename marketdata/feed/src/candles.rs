@@ -1,7 +1,7 @@
 //! The candle history of a venue: the requests for it, and the parsing of Binance's and Bitget's responses.
 
 use marketdata::{Bar, Interval};
-use protocol::{Amount, MILLISECOND_NS, Price, Stamp, TradeId};
+use protocol::{Amount, MILLISECOND_NS, Price, Stamp};
 use serde_json::Value;
 
 use crate::decimal::Decimal;
@@ -81,19 +81,14 @@ fn bar(row: &[Value], is_binance: bool, multiplier: u128) -> Option<Bar> {
     };
     let time = row.first()?;
     let time = time.as_u64().or_else(|| time.as_str()?.parse().ok())?;
+    let open_stamp = Stamp(time.checked_mul(MILLISECOND_NS)?);
     let mut bar = Bar {
-        open_stamp: Stamp(time.checked_mul(MILLISECOND_NS)?),
         open: price(1)?,
         high: price(2)?,
         low: price(3)?,
-        close: price(4)?,
         volume: amount(5, multiplier)?,
         quote: amount(if is_binance { 7 } else { (row.len() - 1).clamp(6, 7) }, 1)?,
-        taker_buy_volume: Amount::ZERO,
-        taker_buy_quote: Amount::ZERO,
-        trades: 0,
-        first_trade: TradeId::NONE,
-        last_trade: TradeId::NONE,
+        ..Bar::without_trades(open_stamp, price(4)?)
     };
     if is_binance {
         bar.trades = row.get(8)?.as_u64()?;

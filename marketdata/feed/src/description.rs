@@ -200,23 +200,44 @@ pub fn last_price(body: &[u8]) -> Result<(String, u128), String> {
 /// Returns the time of either venue's clock, in nanoseconds.
 pub fn server_time(body: &[u8]) -> Option<u64> {
     let response: Value = serde_json::from_slice(body).ok()?;
-    time_ns(response.get("serverTime").or(response.pointer("/data/serverTime"))?)
+    let time = response.get("serverTime").or(response.pointer("/data/serverTime"))?;
+    unsigned(time)?.checked_mul(protocol::MILLISECOND_NS)
 }
 
-/// Returns the time of the newest trade in either venue's list, in nanoseconds. `None` if the list is empty.
-pub(crate) fn last_trade_time(body: &[u8]) -> Result<Option<u64>, &'static str> {
+/// A trade as a venue's REST API lists it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct ListedTrade {
+    pub id: u64,
+    pub price: u128,
+    pub quantity: u128,
+}
+
+/// Returns the trades in either venue's list.
+pub fn listed_trades(body: &[u8]) -> Result<Vec<ListedTrade>, String> {
     let response: Value = serde_json::from_slice(body).unwrap_or_default();
     let trades = response.get("data").unwrap_or(&response).as_array().ok_or("no list of trades")?;
-    let newest =
-        trades.iter().filter_map(|trade| time_ns(trade.get("T").or(trade.get("ts"))?)).max();
-    if newest.is_none() && !trades.is_empty() {
-        return Err("trades without a time");
-    }
-    Ok(newest)
+    let listed = |trade: &Value| {
+        let id = ["a", "tradeId", "execId"].iter().find_map(|field| unsigned(trade.get(field)?));
+        Ok(ListedTrade {
+            id: id.ok_or("a trade without an id")?,
+            price: number(trade, "p")?.or(number(trade, "price")?).ok_or("no price")?,
+            quantity: number(trade, "q")?.or(number(trade, "size")?).ok_or("no quantity")?,
+        })
+    };
+    trades.iter().map(listed).collect()
 }
 
-fn time_ns(time: &Value) -> Option<u64> {
-    time.as_u64().or_else(|| time.as_str()?.parse().ok())?.checked_mul(protocol::MILLISECOND_NS)
+/// Returns the mark price in Binance's response, which is one object or a list. `None` if the list is empty.
+pub fn mark_price(body: &[u8]) -> Result<Option<u128>, String> {
+    let response: Value = serde_json::from_slice(body).unwrap_or_default();
+    let Some(entry) = response.as_array().map_or(Some(&response), |list| list.first()) else {
+        return Ok(None);
+    };
+    Ok(Some(number(entry, "markPrice")?.ok_or("no mark price")?))
+}
+
+fn unsigned(value: &Value) -> Option<u64> {
+    value.as_u64().or_else(|| value.as_str()?.parse().ok())
 }
 
 fn text(entry: &Value, field: &str) -> Result<String, String> {
@@ -224,7 +245,7 @@ fn text(entry: &Value, field: &str) -> Result<String, String> {
 }
 
 fn integer(value: &Value) -> Option<u32> {
-    value.as_str().map_or_else(|| value.as_u64()?.try_into().ok(), |text| text.parse().ok())
+    unsigned(value)?.try_into().ok()
 }
 
 /// `None` if the field is missing or 0.

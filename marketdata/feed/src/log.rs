@@ -26,7 +26,7 @@ use protocol::feed::{
 use protocol::record::encoded_length;
 use protocol::{FEED_SCHEMA, FeedEvent, Stamp};
 use store::frame::FRAME_HEADER_LENGTH;
-use store::segment::{self, HeaderCheck, Identity};
+use store::segment::{self, Identity};
 use store::{
     CursorKind, Cursors, Disk, Error, FrameFlags, FrameKind, FrameMeta, LogKind, LogOptions,
     Runtime, Writer,
@@ -353,9 +353,7 @@ impl FeedLog {
         let numbers = segment::list(&Disk, &self.directory, LogKind::Feed)?;
         let surplus = numbers.len().saturating_sub(self.options.segments_max());
         let Some(first) = numbers.get(surplus).filter(|_| surplus > 0) else { return Ok(()) };
-        if let HeaderCheck::Good(header) =
-            segment::open_header(&Disk, &self.directory, LogKind::Feed, *first)?
-        {
+        if let Ok(header) = segment::open_header(&Disk, &self.directory, LogKind::Feed, *first)? {
             self.writer.retire(header.first_position.min(self.checkpoint.begin))?;
         }
         Ok(())
@@ -429,13 +427,7 @@ fn is_damage(error: &Error) -> bool {
 fn newest_header(directory: &Path) -> Result<Option<segment::SegmentHeader>, Error> {
     let numbers = segment::list(&Disk, directory, LogKind::Feed)?;
     let Some(newest) = numbers.last() else { return Ok(None) };
-    match segment::open_header(&Disk, directory, LogKind::Feed, *newest)? {
-        HeaderCheck::Good(header) => Ok(Some(header)),
-        HeaderCheck::Damaged(what) => {
-            let file = segment::path(directory, LogKind::Feed, *newest);
-            Err(Error::Corrupt { file, offset: 0, what })
-        }
-    }
+    segment::read_header(&Disk, directory, LogKind::Feed, *newest).map(Some)
 }
 
 /// Returns a unique identity for a new log.

@@ -24,6 +24,13 @@ impl ParsedMessage {
     pub fn levels(&self, range: &Range<usize>) -> &[ParsedLevel] {
         self.levels.get(range.clone()).unwrap_or(&[])
     }
+
+    pub(crate) fn depths(&self) -> impl Iterator<Item = &Depth> {
+        self.items.iter().filter_map(|item| match item {
+            Item::Depth(depth) => Some(depth),
+            _ => None,
+        })
+    }
 }
 
 /// One level as sent. A quantity of zero removes the level.
@@ -38,6 +45,11 @@ pub struct ParsedLevel {
 pub enum Item {
     Depth(Depth),
     Trade(ParsedTrade),
+    /// A futures trade that no order of the book took part in. It has an id among the other trades.
+    OffBookTrade {
+        symbol: Symbol,
+        id: u64,
+    },
     Quote(ParsedQuote),
     Mark(ParsedMark),
     /// Data about this symbol that a book does not need, such as a candle or a ticker.

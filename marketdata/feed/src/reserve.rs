@@ -3,6 +3,7 @@
 //! A venue sends a level again only when it changes. A book that dropped all other levels would have nothing to put in
 //! the place of a removed one. So it keeps more, and publishes the best.
 
+use marketdata::rank;
 use protocol::Side;
 use protocol::feed::FeedLevelChanged;
 
@@ -52,7 +53,7 @@ impl PublishedLevels {
             published.extend(book.levels(side).take(self.count_max));
             for &(price, quantity) in &*published {
                 while let Some((removed, _)) =
-                    before.next_if(|(old, _)| is_better(side, *old, price))
+                    before.next_if(|(old, _)| rank(side, *old) < rank(side, price))
                 {
                     set(removed, 0);
                 }
@@ -71,8 +72,4 @@ impl PublishedLevels {
         }
         book.levels(side).nth(self.count_max - 1).map(|(price, _)| price)
     }
-}
-
-fn is_better(side: Side, price: u64, other: u64) -> bool {
-    if side == Side::Buy { price > other } else { price < other }
 }

@@ -29,7 +29,7 @@ use connection::{Connection, names};
 use idle::take_check_request;
 use status::set_state;
 use sync::SyncContext;
-use trades::{emit_quote, emit_trade};
+use trades::{count_missed, emit_quote, emit_trade};
 
 pub use crate::source::{Counts, Source};
 pub use options::SessionOptions;
@@ -37,7 +37,7 @@ pub use sync::CHECKSUM_LEVELS;
 
 /// The delay before a rejected subscription is retried.
 const REJECTED_RETRY_NS: u64 = 600 * SECOND_NS;
-const RATE_LIMITED: &str = "waits: the request weight of this minute is used up";
+const RATE_LIMITED: &str = "waits for request weight: lower feed.levels_max, or drop books";
 const UNREADABLE: &str = "a message could not be read";
 /// Bitget accepts a subscription to a symbol that it has renamed, and then sends nothing.
 const NO_SNAPSHOT: &str = "no snapshot came: check the symbol's name at the venue";
@@ -355,7 +355,7 @@ impl Session {
             Item::Trade(trade) => &trade.symbol,
             Item::Quote(quote) => &quote.symbol,
             Item::Mark(mark) => &mark.symbol,
-            Item::Other { symbol } => symbol,
+            Item::OffBookTrade { symbol, .. } | Item::Other { symbol } => symbol,
             Item::Ack => return,
             Item::Rejected { symbol, is_book, reason } => {
                 return self.rejected_by_venue(now, *symbol, *is_book, reason, sink);
@@ -392,6 +392,7 @@ impl Session {
             }
             _ if is_late => source.counts.rejected += 1,
             Item::Trade(trade) => emit_trade(&*self.connection.venue, source, now, trade, sink),
+            Item::OffBookTrade { id, .. } => count_missed(&*self.connection.venue, source, *id),
             Item::Quote(quote) => emit_quote(source, now, quote, sink),
             &Item::Mark(prices) => sink.mark(&Mark { source: source.id, prices, receive_ns: now }),
             _ => {}

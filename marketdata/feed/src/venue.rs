@@ -71,8 +71,13 @@ pub trait Venue: fmt::Debug + Send + Sync {
         None
     }
 
-    /// Returns the URL and the weight of the request for a symbol's newest trade.
-    fn last_trade_request(&self, symbol: &str) -> Option<(String, u32)>;
+    /// Returns the URL and the weight of the request for a symbol's newest trades.
+    fn recent_trades_request(&self, symbol: &str) -> Option<(String, u32)>;
+
+    /// Returns the request for a symbol's mark price, if the feed has one.
+    fn mark_price_request(&self, _symbol: &str) -> Option<(String, u32)> {
+        None
+    }
 
     /// Returns the URL of the venue's clock, which weighs 1.
     fn time_url(&self) -> Option<String> {
@@ -85,6 +90,11 @@ pub trait Venue: fmt::Debug + Send + Sync {
     /// Whether the trade ids of a symbol count up by one, so that a gap shows missed trades.
     fn has_consecutive_trade_ids(&self) -> bool {
         true
+    }
+
+    /// Whether the stream has a whole book in each message, and no updates.
+    fn has_only_snapshots(&self) -> bool {
+        false
     }
 
     /// Returns the keep-alive to send on an idle connection.

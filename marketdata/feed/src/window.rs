@@ -4,6 +4,7 @@
 //! level. Levels that enter the window are sent too, but Bitget does not promise that. So they extend what is known
 //! only while the side keeps the length of a window, and never after an update that no window would send.
 
+use marketdata::rank;
 use protocol::Side;
 
 use crate::book::{Book, LevelChange};
@@ -39,9 +40,7 @@ impl Window {
                 continue;
             };
             let is_beyond_end = |change: &LevelChange| {
-                let is_deeper =
-                    if side == Side::Buy { change.price < end } else { change.price > end };
-                change.side == side && is_deeper
+                change.side == side && rank(side, change.price) > rank(side, end)
             };
             self.sends_deep_changes |= length > longest && changes.iter().any(is_beyond_end);
             let full_length = first_length.max(self.cut_length);

@@ -8,6 +8,7 @@
 mod assets;
 mod listing;
 mod path;
+mod playing;
 mod session;
 mod walk;
 

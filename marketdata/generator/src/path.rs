@@ -1,12 +1,14 @@
 //! The prices, trades and candles of one instrument.
 
+use std::ops::Range;
+
 use protocol::price_model::PriceModel;
 use protocol::synthetic::SourcePoint;
 use protocol::{Amount, InstrumentDefinition, Price, Quantity, SECOND_NS, Side, Stamp};
 
 use crate::assets::Asset;
 use crate::session::Session;
-use crate::walk::{Point, Walk};
+use crate::walk::{KnownPoints, Point, Walk};
 
 /// 2025-01-01: second 0 of all prices that are played like a recording, so that each date has its own.
 pub const RECORDED_ORIGIN: Stamp = Stamp(1_735_689_600 * SECOND_NS);
@@ -75,9 +77,19 @@ impl PricePath {
     /// A buyer pays the tick above the exact price, and a seller gets the tick below it. So the book around the trade
     /// never offers a better price than the exact one.
     pub fn trade(&self, time: Stamp) -> SourcePoint {
+        self.trade_with(time, &mut { KnownPoints::NONE })
+    }
+
+    /// The trades of these seconds since 1970.
+    pub fn trades(&self, seconds: Range<u64>) -> Vec<SourcePoint> {
+        let mut known = KnownPoints::NONE;
+        seconds.map(|second| self.trade_with(Stamp(second * SECOND_NS), &mut known)).collect()
+    }
+
+    fn trade_with(&self, time: Stamp, known: &mut KnownPoints) -> SourcePoint {
         let second = self.second(time);
-        let before = self.walk.point(walk_second(&self.model, whole_seconds(time) - 1));
-        let point = self.walk.point(second);
+        let before = self.walk.point_with(walk_second(&self.model, whole_seconds(time) - 1), known);
+        let point = self.walk.point_with(second, known);
         let [bought, sold] = self.volumes(&before, &point, 1);
         let quantity = u64::try_from((bought + sold).0).unwrap_or(u64::MAX);
         let step = self.model.step.0.max(1);
@@ -101,10 +113,11 @@ impl PricePath {
 
     /// The candle that opens with the price at `from`, and closes with the price at `until`.
     pub fn candle(&self, from: Stamp, until: Stamp) -> GeneratedCandle {
-        let first = self.point(from);
-        let last = self.point(until);
+        let mut known = KnownPoints::NONE;
+        let first = self.walk.point_with(self.second(from), &mut known);
+        let last = self.walk.point_with(self.second(until), &mut known);
         let seconds = whole_seconds(until).abs_diff(whole_seconds(from));
-        let [low, high] = self.walk.extremes(&first, &last);
+        let [low, high] = self.walk.extremes(&first, &last, &known);
         let [bought, sold] = self.volumes(&first, &last, seconds);
         let trades_until = |point: &Point| (point.clock * TRADES_PER_SECOND).floor() as i64;
         GeneratedCandle {

@@ -171,7 +171,8 @@ fn a_constant_stake_has_no_profit_and_no_loss() {
 #[test]
 fn a_year_does_not_tell_the_next() {
     let products = daily_returns("BTC").into_iter().flat_map(|days| {
-        let years = Vec::from_iter(days.chunks_exact(365).map(|year| year.iter().sum::<f64>()));
+        let years =
+            Vec::from_iter(days.as_chunks::<365>().0.iter().map(|year| year.iter().sum::<f64>()));
         Vec::from_iter(years.windows(2).map(|pair| pair[0] * pair[1]))
     });
     let errors = standard_errors(&Vec::from_iter(products));

@@ -42,6 +42,18 @@ pub(crate) struct Point {
     pub(crate) bought: f64,
 }
 
+/// The last middle of each length of part. Seconds that are near each other share most of these.
+pub(crate) struct KnownPoints([Option<Point>; BLOCK_SECONDS.ilog2() as usize]);
+
+impl KnownPoints {
+    pub(crate) const NONE: KnownPoints = KnownPoints([None; _]);
+
+    fn middle(&self, left: &Point, right: &Point) -> Option<Point> {
+        let half = (right.second - left.second) / 2;
+        self.0[half.ilog2() as usize].filter(|point| point.second == left.second + half)
+    }
+}
+
 /// One source of randomness, and its standard deviation in a second of the clock.
 #[derive(Debug, Clone, Copy, PartialEq)]
 struct Factor {
@@ -69,7 +81,8 @@ pub(crate) struct Walk {
 }
 
 /// The search for the highest level from one second to another, both included.
-struct Search {
+struct Search<'a> {
+    known: &'a KnownPoints,
     from: i64,
     until: i64,
     /// -1 turns the walk upside down, to find the lowest level.
@@ -115,11 +128,17 @@ impl Walk {
     }
 
     pub(crate) fn point(&self, second: i64) -> Point {
+        self.point_with(second, &mut { KnownPoints::NONE })
+    }
+
+    /// `known` must be of this walk.
+    pub(crate) fn point_with(&self, second: i64, known: &mut KnownPoints) -> Point {
         let block = block_of(second);
         let mut left = self.block_start(block);
         let mut right = self.block_start(block + 1);
         while left.second != second {
-            let middle = self.middle(&left, &right);
+            let middle = known.middle(&left, &right).unwrap_or_else(|| self.middle(&left, &right));
+            known.0[(middle.second - left.second).ilog2() as usize] = Some(middle);
             if middle.second <= second {
                 left = middle;
             } else {
@@ -140,10 +159,10 @@ impl Walk {
     }
 
     /// Returns the lowest and the highest level from one point to a later one.
-    pub(crate) fn extremes(&self, first: &Point, last: &Point) -> [f64; 2] {
+    pub(crate) fn extremes(&self, first: &Point, last: &Point, known: &KnownPoints) -> [f64; 2] {
         [-1.0, 1.0].map(|sign| {
             let best = f64::max(sign * self.level(first), sign * self.level(last));
-            let mut search = Search { from: first.second, until: last.second, sign, best };
+            let mut search = Search { known, from: first.second, until: last.second, sign, best };
             for block in block_of(first.second)..=block_of(last.second) {
                 let start = self.block_start(block);
                 self.consider(&start, &mut search);
@@ -153,41 +172,54 @@ impl Walk {
         })
     }
 
-    fn consider(&self, point: &Point, search: &mut Search) {
+    fn consider(&self, point: &Point, search: &mut Search<'_>) {
         if (search.from..=search.until).contains(&point.second) {
-            search.best = search.best.max(search.sign * self.level(point));
+            search.best = larger(search.best, search.sign * self.level(point));
         }
     }
 
     /// Considers the points between two others.
-    fn search(&self, left: &Point, right: &Point, search: &mut Search) {
+    fn search(&self, left: &Point, right: &Point, search: &mut Search<'_>) {
         let is_outside = right.second <= search.from || left.second >= search.until;
         if is_outside || right.second - left.second < 2 || !self.may_exceed(left, right, search) {
             return;
         }
-        let middle = self.middle(left, right);
+        if search.from <= left.second && right.second <= search.until {
+            return self.search_inside(left, right, search);
+        }
+        let middle = search.known.middle(left, right).unwrap_or_else(|| self.middle(left, right));
         self.consider(&middle, search);
-        // The higher half goes first, so that more of the other is skipped.
-        if search.sign * left.level >= search.sign * right.level {
-            self.search(left, &middle, search);
-            self.search(&middle, right, search);
-        } else {
-            self.search(&middle, right, search);
-            self.search(left, &middle, search);
+        for [left, right] in halves([left, &middle, right], search.sign) {
+            self.search(left, right, search);
+        }
+    }
+
+    /// The same for a part that lies within the searched time and may exceed. Most of a candle's work is done here.
+    fn search_inside(&self, left: &Point, right: &Point, search: &mut Search<'_>) {
+        let middle = Point { bought: 0.0, ..self.middle(left, right) };
+        search.best = larger(search.best, search.sign * self.level(&middle));
+        if right.second - left.second == 2 {
+            return;
+        }
+        for [left, right] in halves([left, &middle, right], search.sign) {
+            if self.may_exceed(left, right, search) {
+                self.search_inside(left, right, search);
+            }
         }
     }
 
     /// A Brownian bridge whose ends are `a` and `b` below a level reaches it with the chance exp(-2ab / variance).
-    fn may_exceed(&self, left: &Point, right: &Point, search: &Search) -> bool {
+    #[inline(always)]
+    fn may_exceed(&self, left: &Point, right: &Point, search: &Search<'_>) -> bool {
         let sign = search.sign;
         let highest = |part: fn(&Walk, &Point) -> f64| {
-            f64::max(sign * part(self, left), sign * part(self, right))
+            larger(sign * part(self, left), sign * part(self, right))
         };
         let drift = highest(Walk::trend) + highest(Walk::decay);
         let left_gap = search.best - drift - sign * left.level;
         let right_gap = search.best - drift - sign * right.level;
         let variance = self.variance * (right.clock - left.clock);
-        left_gap < 0.0 || right_gap < 0.0 || 2.0 * left_gap * right_gap < UNLIKELY * variance
+        2.0 * left_gap * right_gap < UNLIKELY * variance || left_gap < 0.0 || right_gap < 0.0
     }
 
     fn trend(&self, point: &Point) -> f64 {
@@ -195,7 +227,7 @@ impl Walk {
     }
 
     fn decay(&self, point: &Point) -> f64 {
-        -self.decay_per_second * point.clock.max(self.decay_from)
+        -self.decay_per_second * larger(point.clock, self.decay_from)
     }
 
     fn block_start(&self, block: i64) -> Point {
@@ -211,6 +243,8 @@ impl Walk {
         Point { second, level, clock: second as f64, bought: second as f64 / 2.0 }
     }
 
+    // Inlined, so that `search_inside` does not compute `bought`.
+    #[inline(always)]
     fn middle(&self, left: &Point, right: &Point) -> Point {
         let length = right.second - left.second;
         let second = left.second + length / 2;
@@ -239,9 +273,23 @@ impl Walk {
         }
     }
 
+    #[inline(always)]
     fn noise(&self, second: i64) -> f64 {
-        self.factors.iter().map(|factor| factor.deviation * normal(factor.key, second)).sum()
+        // The dollar, for one, has no deviation.
+        let factors = self.factors.iter().filter(|factor| factor.deviation != 0.0);
+        factors.map(|factor| factor.deviation * normal(factor.key, second)).sum()
     }
+}
+
+/// The higher half goes first, so that more of the other is skipped.
+fn halves(points: [&Point; 3], sign: f64) -> [[&Point; 2]; 2] {
+    let first = usize::from(sign * points[0].level < sign * points[2].level);
+    [first, 1 - first].map(|half| [points[half], points[half + 1]])
+}
+
+/// Faster than `f64::max`, which also handles NaN.
+fn larger(first: f64, second: f64) -> f64 {
+    if first > second { first } else { second }
 }
 
 fn block_of(second: i64) -> i64 {
@@ -260,6 +308,8 @@ fn uniform(key: u64, second: i64) -> f64 {
 /// Nearly a standard normal number: the sum of four uniform ones.
 fn normal(key: u64, second: i64) -> f64 {
     let bits = random_bits(key, second);
-    let sum: u32 = [0, 16, 32, 48].map(|shift| u32::from((bits >> shift) as u16)).iter().sum();
+    const EVEN_PARTS: u64 = 0x0000_ffff_0000_ffff;
+    let pairs = (bits & EVEN_PARTS) + (bits >> 16 & EVEN_PARTS);
+    let sum = pairs as u32 + (pairs >> 32) as u32;
     (f64::from(sum) / f64::from(u16::MAX) - 2.0) * 3.0_f64.sqrt()
 }

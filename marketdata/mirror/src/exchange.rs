@@ -102,7 +102,6 @@ pub(crate) struct InFlightUpdate {
 /// The state that is built from the exchange's events.
 pub(crate) struct ExchangeState {
     pub(crate) status: Arc<MirrorStatus>,
-    pub(crate) rules: u32,
     /// The last join of the leader's slot, until it is handled. Our commands from before it are void.
     pub(crate) leader_join: Option<Origin>,
     /// Another node updates the mirrors.
@@ -211,7 +210,6 @@ impl ExchangeState {
                 let Some(listing) = listing(set.instrument) else { return };
                 self.mirrors[listing].position.set_logged(set.position);
             }
-            Event::RulesSet(it) => self.rules = it.rules,
             Event::ContractPricesSet(it) if self.is_passive => self
                 .contracts
                 .get_mut(&it.instrument)

@@ -15,7 +15,7 @@ use crate::mirrors::{IDLE, Mirrors};
 use crate::status::lock;
 
 /// A leader that does not hold the leader's slot after this long requests it. That is needed in the first term of a
-/// cluster, and after an upgrade of the rules.
+/// cluster.
 const JOIN_AFTER: Duration = Duration::from_millis(300);
 
 #[derive(Clone)]

@@ -14,7 +14,7 @@ use protocol::command::{DefineInstrument, Tick};
 use protocol::mirror::{
     SetSourcePosition, SourceMessage, UpdateMirror, UpdateScope, WithdrawMirror, WithdrawalReason,
 };
-use protocol::rules::{LEADER_SLOT, RULES_LEADER_SLOT, RULES_SOURCE_POSITION};
+use protocol::rules::LEADER_SLOT;
 use protocol::synthetic::{BookShape, PlayTrades, SkipTradeIds};
 use protocol::{Command, DAY_NS, Envelope, Event, Origin, Price, Record, Sequence, Stamp};
 use tracing::warn;
@@ -117,7 +117,6 @@ impl Mirrors {
         let mut exchange = ExchangeState {
             mirrors: symbols.map(|symbol| Mirror { symbol, ..Mirror::default() }).collect(),
             status,
-            rules: 0,
             leader_join: None,
             is_passive: slot.origin().slot == LEADER_SLOT,
             command_kind: 0,
@@ -520,7 +519,7 @@ impl Mirrors {
             return self.send_points(listing, received, false);
         }
         let is_interrupted = self.is_interrupted() || self.exchange.mirrors[listing].is_suspended;
-        let logs_position = self.is_in_cluster() && self.exchange.rules >= RULES_SOURCE_POSITION;
+        let logs_position = self.is_in_cluster();
         let mirror = &mut self.exchange.mirrors[listing];
         let Mirror { instrument, depth, ref mut book, is_in_gap, is_halted, policy, .. } = *mirror;
         let is_behind = logs_position && mirror.position.is_book_behind();
@@ -611,17 +610,16 @@ impl Mirrors {
     /// leads without that slot, which [`Mirrors::request_leader_slot`] then requests.
     pub(crate) fn follow_leader(&mut self, leads: bool) -> bool {
         let exchange = &mut self.exchange;
-        let may_mirror = leads && exchange.rules >= RULES_LEADER_SLOT;
         let join = exchange.leader_join.take().filter(|it| it.node == self.slot.origin().node);
-        exchange.is_passive |= !may_mirror;
-        if let Some(join) = join.filter(|_| may_mirror) {
+        exchange.is_passive |= !leads;
+        if let Some(join) = join.filter(|_| leads) {
             self.slot.adopt(join.incarnation);
             (exchange.is_passive, exchange.completed) = (false, self.sent);
             exchange.in_flight.clear();
             exchange.incomplete.extend(0..exchange.mirrors.len());
             exchange.mirrors.iter_mut().for_each(|it| it.is_halted = false);
         }
-        may_mirror && exchange.is_passive
+        leads && exchange.is_passive
     }
 
     pub(crate) fn request_leader_slot(&mut self) {

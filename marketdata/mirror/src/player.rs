@@ -237,6 +237,14 @@ impl Player {
     }
 
     fn tick(&mut self, time: Stamp) -> Result<()> {
+        while let Some((from, command)) =
+            self.rounds.calendars.pop_front_if(|(from, _)| *from <= time)
+        {
+            // A jump can pass several, and each knows only the days near its own time.
+            self.time = self.time.max(from);
+            self.mirrors.tick(self.time)?;
+            self.mirrors.send(command)?;
+        }
         self.time = time;
         self.mirrors.tick(time)
     }

@@ -27,10 +27,8 @@ pub(crate) fn begins_points(update: &MarketUpdate) -> bool {
 
 fn price(change: &Change) -> Option<Price> {
     match *change {
-        Change::Trade { price, .. }
-        | Change::Waypoint { price }
-        | Change::Mark { mark: price, .. } => Some(price),
-        _ => None,
+        Change::Mark { mark, .. } => Some(mark),
+        _ => change.price(),
     }
 }
 

@@ -7,7 +7,7 @@ use anyhow::Result;
 use cli_support::escaped::Escaped;
 use feed::update::{Change, MarketUpdate};
 use marketdata::mirror::CLOCK_MAX;
-use protocol::{MILLISECOND_NS, Stamp};
+use protocol::{Command, MILLISECOND_NS, Stamp};
 use tracing::warn;
 
 /// The pause between the last update of a round and the first of the next, in a recording without candles.
@@ -46,6 +46,8 @@ pub struct Rounds {
     pub(crate) round: u64,
     /// The error that ended the recording early.
     pub(crate) damage: Option<String>,
+    /// The commands that give stocks their next calendars, in the order of their times.
+    pub calendars: VecDeque<(Stamp, Command)>,
 }
 
 impl Rounds {
@@ -65,6 +67,7 @@ impl Rounds {
             moved: None,
             round: 1,
             damage: None,
+            calendars: VecDeque::new(),
         };
         rounds.next = rounds.read_data();
         rounds

@@ -2,10 +2,11 @@
 
 use generator::GeneratedCandle;
 use marketdata::Interval;
+use marketdata::steering::Book;
 use protocol::{Amount, MILLISECOND_NS, SCALE, Side, Stamp};
 use serde_json::{Value, json};
 
-use crate::market::{Book, Market, Trade, level_texts, milliseconds};
+use crate::market::{Market, Trade, level_texts, milliseconds};
 
 pub(crate) const DESCRIPTION_PATH: &str = "/api/v3/exchangeInfo";
 pub(crate) const SNAPSHOT_PATH: &str = "/api/v3/depth";
@@ -50,12 +51,12 @@ fn message(market: &Market, stream: &str, data: &Value) -> Value {
     json!({ "stream": format!("{}@{stream}", market.symbol().to_lowercase()), "data": data })
 }
 
-pub(crate) fn update(market: &Market, step: u64, changes: &Book) -> Value {
+pub(crate) fn update(market: &Market, previous: u64, step: u64, changes: &Book) -> Value {
     let data = json!({
         "e": "depthUpdate",
         "E": milliseconds(step),
         "s": market.symbol(),
-        "U": step,
+        "U": previous + 1,
         "u": step,
         "b": level_texts(&changes.bids),
         "a": level_texts(&changes.asks),

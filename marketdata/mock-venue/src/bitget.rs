@@ -2,12 +2,13 @@
 
 use generator::GeneratedCandle;
 use marketdata::Interval;
+use marketdata::steering::Book;
 use protocol::number::DECIMALS;
 use protocol::{MILLISECOND_NS, Side, Stamp};
 use serde_json::{Value, json};
 
 use crate::binance::quote_volume;
-use crate::market::{Book, Market, Trade, level_texts, milliseconds};
+use crate::market::{Market, Trade, level_texts, milliseconds};
 
 pub(crate) const DESCRIPTION_PATH: &str = "/api/v2/spot/public/symbols";
 /// More than a book has, which tells a reader that the snapshot is complete.
@@ -50,8 +51,8 @@ pub(crate) fn snapshot(market: &Market, step: u64) -> Value {
     message(market, "snapshot", "books", step, &data)
 }
 
-pub(crate) fn update(market: &Market, step: u64, changes: &Book) -> Value {
-    message(market, "update", "books", step, &book_data(step, step - 1, changes))
+pub(crate) fn update(market: &Market, previous: u64, step: u64, changes: &Book) -> Value {
+    message(market, "update", "books", step, &book_data(step, previous, changes))
 }
 
 pub(crate) fn trade(market: &Market, step: u64, trade: Trade) -> Value {

@@ -4,9 +4,14 @@
 //! nothing.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use generator::{GeneratedCandle, Listing, PricePath, RECORDED_ORIGIN, RECORDED_SERIES};
 use marketdata::Interval;
+use marketdata::steering::{
+    Book, FixedPrice, GENERATED_VENUES, IMBALANCE_SCALE, LEVELS_MAX, Motion, Shape, Steered,
+    Steering,
+};
 use protocol::hash::hash_bytes;
 use protocol::instrument::{AssetName, Symbol};
 use protocol::price_model::PriceModel;
@@ -24,7 +29,6 @@ pub const ORIGIN: Stamp = RECORDED_ORIGIN;
 
 const SEED: u64 = 7;
 const QUOTES: [&str; 7] = ["USDT", "USDC", "FDUSD", "EUR", "BTC", "ETH", "BNB"];
-const LEVELS: usize = 120;
 /// The levels behind the best one are this part of the starting price apart, or else one tick.
 const SPACING_DIVISOR: u64 = 50_000;
 const STEPS_PER_TRADE: u64 = 2;
@@ -40,11 +44,11 @@ pub enum Api {
     Bitget,
 }
 
-/// Each side begins with its best level.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Book {
-    pub bids: Vec<(Price, Quantity)>,
-    pub asks: Vec<(Price, Quantity)>,
+impl Api {
+    /// The name of the generated venue that has it.
+    pub const fn venue(self) -> &'static str {
+        GENERATED_VENUES[self as usize]
+    }
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -62,6 +66,7 @@ pub struct Market {
     pub(crate) listing: Listing,
     path: PricePath,
     followed: Option<&'static FollowedPrices>,
+    steering: Option<&'static Steering>,
     seed: u64,
     /// A multiple of the tick.
     spacing: u64,
@@ -109,6 +114,7 @@ impl Market {
             api,
             path: PricePath::new(model.in_series(RECORDED_SERIES), &definition),
             followed: None,
+            steering: None,
             seed: hash_bytes(symbol.as_bytes(), api as u64),
             spacing: (listing.price.0 / SPACING_DIVISOR / listing.tick.0).max(1) * listing.tick.0,
             definition,
@@ -116,8 +122,31 @@ impl Market {
         })
     }
 
-    pub(crate) fn following(self, followed: Option<&'static FollowedPrices>) -> Market {
-        Market { followed, ..self }
+    pub(crate) fn following(
+        self,
+        followed: Option<&'static FollowedPrices>,
+        steering: Option<&'static Steering>,
+    ) -> Market {
+        Market { followed, steering, ..self }
+    }
+
+    fn steered(&self, step: u64) -> Arc<Steered> {
+        self.steering.map(|steering| steering.at(step)).unwrap_or_default()
+    }
+
+    /// `None` while the generator decides the price.
+    fn fixed_price(&self, step: u64) -> Option<FixedPrice> {
+        let steered = self.steered(step);
+        let starting = FixedPrice { price: self.listing.price, tick: self.listing.tick };
+        let fixed = steered.prices.get(self.symbol()).copied();
+        fixed.or((steered.motion == Motion::Still).then_some(starting))
+    }
+
+    /// `None` while the generator decides the sizes.
+    fn shape(&self, step: u64) -> Option<Shape> {
+        let steered = self.steered(step);
+        let shape = steered.shapes.get(&(self.api.venue(), self.symbol().to_owned())).cloned();
+        shape.or((steered.motion == Motion::Still).then_some(Shape::Imbalance(0)))
     }
 
     fn path_at(&self, time: Stamp) -> PricePath {
@@ -136,6 +165,10 @@ impl Market {
     /// The best prices enclose the generator's exact price, so a taker cannot earn from them. At the second venue
     /// each is up to two levels further away.
     fn best_prices(&self, step: u64) -> [u64; 2] {
+        if let Some(FixedPrice { price, tick: Price(tick) }) = self.fixed_price(step) {
+            let bid = (price.0 / tick).saturating_sub(1).max(1) * tick;
+            return [bid, bid + 2 * tick];
+        }
         let time = Stamp(step * STEP_NS);
         let tick = self.listing.tick.0;
         let bid = self.path_at(time).bid(time).0;
@@ -150,24 +183,47 @@ impl Market {
     }
 
     pub fn book(&self, step: u64) -> Book {
+        match self.shape(step) {
+            None => self.book_of(step, |side, price| self.size(side, price, step)),
+            Some(Shape::Imbalance(imbalance)) => self.book_with_imbalance(step, imbalance),
+            Some(Shape::Levels(book)) => book,
+        }
+    }
+
+    fn book_of(&self, step: u64, size: impl Fn(Side, u64) -> Quantity) -> Book {
         let [bid, ask] = self.best_prices(step);
-        let below = (1..=(bid - 1) / self.spacing).rev().map(|line| line * self.spacing);
-        let above = (ask / self.spacing + 1..).map(|line| line * self.spacing);
-        let level = |side, price| (Price(price), self.size(side, price, step));
+        let spacing = self.fixed_price(step).map_or(self.spacing, |fixed| fixed.tick.0);
+        let below = (1..=(bid - 1) / spacing).rev().map(|line| line * spacing);
+        let above = (ask / spacing + 1..).map(|line| line * spacing);
+        let level = |side, price| (Price(price), size(side, price));
         Book {
             bids: [bid]
                 .into_iter()
                 .chain(below)
-                .take(LEVELS)
+                .take(LEVELS_MAX)
                 .map(|price| level(Side::Buy, price))
                 .collect(),
             asks: [ask]
                 .into_iter()
                 .chain(above)
-                .take(LEVELS)
+                .take(LEVELS_MAX)
                 .map(|price| level(Side::Sell, price))
                 .collect(),
         }
+    }
+
+    /// The sizes are whole lots, so the imbalance is exact.
+    fn book_with_imbalance(&self, step: u64, imbalance: i64) -> Book {
+        let mut book = self.book_of(step, |side, _| {
+            let lots = IMBALANCE_SCALE + if side == Side::Buy { imbalance } else { -imbalance };
+            Quantity(lots.unsigned_abs().saturating_mul(self.listing.step.0))
+        });
+        // A low price leaves room for few bids.
+        book.asks.truncate(book.bids.len());
+        for side in [&mut book.bids, &mut book.asks] {
+            side.retain(|(_, quantity)| !quantity.is_zero());
+        }
+        book
     }
 
     fn size(&self, side: Side, price: u64, step: u64) -> Quantity {
@@ -198,9 +254,10 @@ impl Market {
         Quantity((lots as u64).clamp(1, self.listing.quantity_max.0 / lot) * lot)
     }
 
-    /// The trade that precedes the update of this step. It is at the best price of the book before.
+    /// The trade that precedes the update of this step. It is at the best price of the book before. A book that
+    /// stands still has none.
     pub fn trade(&self, step: u64) -> Option<Trade> {
-        if !step.is_multiple_of(STEPS_PER_TRADE) {
+        if !step.is_multiple_of(STEPS_PER_TRADE) || self.shape(step - 1).is_some() {
             return None;
         }
         let mut random = self.random(Purpose::Trade, step, 0);
@@ -233,18 +290,16 @@ impl Market {
     }
 }
 
-impl Book {
-    /// The levels that differ from an earlier book. A removed one has the quantity 0.
-    pub(crate) fn changes_since(&self, before: &Book) -> Book {
-        let changes = |now: &[(Price, Quantity)], before: &[(Price, Quantity)]| {
-            let mut removed = BTreeMap::from_iter(before.iter().copied());
-            let mut changed = now.to_vec();
-            changed.retain(|(price, quantity)| removed.remove(price) != Some(*quantity));
-            changed.extend(removed.into_keys().map(|price| (price, Quantity::ZERO)));
-            changed
-        };
-        Book { bids: changes(&self.bids, &before.bids), asks: changes(&self.asks, &before.asks) }
-    }
+/// The levels that differ from an earlier book. A removed one has the quantity 0.
+pub(crate) fn changes_since(now: &Book, before: &Book) -> Book {
+    let changes = |now: &[(Price, Quantity)], before: &[(Price, Quantity)]| {
+        let mut removed = BTreeMap::from_iter(before.iter().copied());
+        let mut changed = now.to_vec();
+        changed.retain(|(price, quantity)| removed.remove(price) != Some(*quantity));
+        changed.extend(removed.into_keys().map(|price| (price, Quantity::ZERO)));
+        changed
+    };
+    Book { bids: changes(&now.bids, &before.bids), asks: changes(&now.asks, &before.asks) }
 }
 
 /// Levels as both venues write them.

@@ -1,36 +1,40 @@
 //! The messages of a market step by step, for a connection or for a recording that is written without waiting.
 
+use marketdata::steering::Book;
 use serde_json::Value;
 
-use crate::market::{Api, Book, Market};
+use crate::market::{Api, Market, changes_since};
 use crate::{binance, bitget};
 
 /// One symbol of a connection.
 pub(crate) struct Subscription {
     pub(crate) market: Market,
+    /// The step of the last update, and its book.
+    step: u64,
     book: Book,
 }
 
 impl Subscription {
     /// Its first messages are those after this step.
     pub(crate) fn after(market: Market, step: u64) -> Subscription {
-        Subscription { book: market.book(step), market }
+        Subscription { step, book: market.book(step), market }
     }
 
-    /// Must be called for each step in turn.
+    /// The update has all changes since the last call.
     pub(crate) fn messages(&mut self, step: u64) -> impl Iterator<Item = Value> + use<> {
         let market = &self.market;
         let before = std::mem::replace(&mut self.book, market.book(step));
-        let changes = self.book.changes_since(&before);
+        let previous = std::mem::replace(&mut self.step, step);
+        let changes = changes_since(&self.book, &before);
         let trade = market.trade(step);
         let (trade, update) = match market.api {
             Api::Binance => (
                 trade.map(|trade| binance::trade(market, step, trade)),
-                binance::update(market, step, &changes),
+                binance::update(market, previous, step, &changes),
             ),
             Api::Bitget => (
                 trade.map(|trade| bitget::trade(market, step, trade)),
-                bitget::update(market, step, &changes),
+                bitget::update(market, previous, step, &changes),
             ),
         };
         trade.into_iter().chain([update])

@@ -13,6 +13,7 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use axum::serve::ListenerExt;
 use marketdata::Interval;
+use marketdata::steering::{Outage, Steering};
 use protocol::{MILLISECOND_NS, Stamp};
 use serde_json::{Value, json};
 use tokio::sync::oneshot;
@@ -20,12 +21,14 @@ use tokio::sync::oneshot;
 use crate::followed::FollowedPrices;
 use crate::market::{Api, Market, STEP_NS};
 use crate::recording::Subscription;
-use crate::{binance, bitget};
+use crate::{binance, bitget, recent_trades};
 
 const BITGET_STREAM_PATH: &str = "/v2/ws/public";
 const ROWS_MAX: usize = 5_000;
 /// The most symbols of one connection.
 const SUBSCRIPTIONS_MAX: usize = 100;
+/// How often a request that is held back looks whether the outage has ended.
+const OUTAGE_POLL_INTERVAL: Duration = Duration::from_millis(10);
 const UNKNOWN_SYMBOL: &str = "a generated symbol ends with a usual quote asset, as BTCUSDT does";
 
 #[derive(Debug, Clone, Copy)]
@@ -34,6 +37,7 @@ pub struct ServerOptions {
     pub delay: Duration,
     pub has_candles: bool,
     pub followed: Option<&'static FollowedPrices>,
+    pub steering: Option<&'static Steering>,
 }
 
 /// A running server. It stops when this is dropped.
@@ -91,6 +95,25 @@ impl ServerOptions {
     fn now(&self) -> Stamp {
         Stamp(since_1970().saturating_sub(self.delay).as_nanos() as u64)
     }
+
+    fn market(&self, api: Api, symbol: &str) -> Option<Market> {
+        Some(Market::new(api, symbol)?.following(self.followed, self.steering))
+    }
+
+    fn outage(&self, api: Api, step: u64) -> Option<Outage> {
+        self.steering?.at(step).outages.get(api.venue()).map(|(outage, _)| *outage)
+    }
+
+    /// A rejected request would make the feed back off, and so delay the end of the outage.
+    async fn hold_during_outage(&self, api: Api) {
+        while self.outage(api, self.now().0 / STEP_NS).is_some() {
+            tokio::time::sleep(OUTAGE_POLL_INTERVAL).await;
+        }
+    }
+}
+
+fn api_of(uri: &Uri) -> Api {
+    if uri.path().starts_with("/api/v2/") { Api::Bitget } else { Api::Binance }
 }
 
 fn parameter<'a>(uri: &'a Uri, name: &str) -> Option<&'a str> {
@@ -98,6 +121,7 @@ fn parameter<'a>(uri: &'a Uri, name: &str) -> Option<&'a str> {
 }
 
 async fn rest(State(options): State<ServerOptions>, uri: Uri) -> Response {
+    options.hold_during_outage(api_of(&uri)).await;
     let is_for_candles = uri.path().ends_with("/klines") || uri.path().ends_with("/candles");
     let response = move || match respond(options, &uri) {
         Ok(body) => body.to_string().into_response(),
@@ -115,9 +139,8 @@ fn respond(options: ServerOptions, uri: &Uri) -> Result<Value, &'static str> {
     if uri.path().ends_with("/time") {
         return Ok(json!({ "serverTime": since_1970().as_millis() as u64 }));
     }
-    let api = if uri.path().starts_with("/api/v2/") { Api::Bitget } else { Api::Binance };
     let symbol = parameter(uri, "symbol").unwrap_or_default();
-    let market = Market::new(api, symbol).ok_or(UNKNOWN_SYMBOL)?.following(options.followed);
+    let market = options.market(api_of(uri), symbol).ok_or(UNKNOWN_SYMBOL)?;
     let now = options.now();
     let step = now.0 / STEP_NS;
     let number = |name| parameter(uri, name).and_then(|text| text.parse::<u64>().ok());
@@ -130,6 +153,8 @@ fn respond(options: ServerOptions, uri: &Uri) -> Result<Value, &'static str> {
         binance::DESCRIPTION_PATH => binance::description(&market),
         binance::SNAPSHOT_PATH => binance::snapshot(&market, step, limit),
         "/api/v3/ticker/price" => json!({ "symbol": symbol, "price": price }),
+        "/api/v3/aggTrades" => recent_trades::of_binance(&market, step, limit),
+        "/api/v2/spot/market/fills" => recent_trades::of_bitget(&market, step, limit),
         "/api/v3/klines" => {
             let interval =
                 parameter(uri, "interval").and_then(Interval::parse).ok_or("no such interval")?;
@@ -162,11 +187,12 @@ async fn stream_of_binance(
     uri: Uri,
     upgrade: WebSocketUpgrade,
 ) -> Response {
-    let mut connection = Connection::new(options);
+    options.hold_during_outage(Api::Binance).await;
+    let mut connection = Connection::new(options, Api::Binance);
     let streams = parameter(&uri, "streams").unwrap_or_default().split('/');
     let symbols = streams.filter_map(|stream| stream.strip_suffix("@depth@100ms"));
-    let markets = symbols.filter_map(|symbol| Market::new(Api::Binance, &symbol.to_uppercase()));
-    markets.for_each(|market| connection.subscribe(market.following(options.followed)));
+    let markets = symbols.filter_map(|symbol| options.market(Api::Binance, &symbol.to_uppercase()));
+    markets.for_each(|market| connection.subscribe(market));
     upgrade.on_upgrade(|socket| async { drop(connection.serve(socket).await) })
 }
 
@@ -174,20 +200,24 @@ async fn stream_of_bitget(
     State(options): State<ServerOptions>,
     upgrade: WebSocketUpgrade,
 ) -> Response {
-    upgrade
-        .on_upgrade(move |socket| async move { drop(Connection::new(options).serve(socket).await) })
+    options.hold_during_outage(Api::Bitget).await;
+    let connection = Connection::new(options, Api::Bitget);
+    upgrade.on_upgrade(|socket| async { drop(connection.serve(socket).await) })
 }
 
 struct Connection {
     options: ServerOptions,
+    api: Api,
     subscriptions: Vec<Subscription>,
-    /// The last step whose messages were sent.
+    /// The last step that was handled, and the outage in it.
     step: u64,
+    outage: Option<Outage>,
 }
 
 impl Connection {
-    fn new(options: ServerOptions) -> Connection {
-        Connection { options, subscriptions: Vec::new(), step: options.now().0 / STEP_NS }
+    fn new(options: ServerOptions, api: Api) -> Connection {
+        let step = options.now().0 / STEP_NS;
+        Connection { options, api, subscriptions: Vec::new(), step, outage: None }
     }
 
     fn subscribe(&mut self, market: Market) {
@@ -198,10 +228,11 @@ impl Connection {
     }
 
     async fn serve(mut self, mut socket: WebSocket) -> Result<(), axum::Error> {
-        loop {
+        while self.outage != Some(Outage::Disconnect) {
             let early_ns = ((self.step + 1) * STEP_NS).saturating_sub(self.options.now().0);
             let texts = tokio::select! {
-                received = socket.recv() => match received.transpose()? {
+                // Reading would answer pings and requests for snapshots.
+                received = socket.recv(), if self.outage.is_none() => match received.transpose()? {
                     None | Some(Message::Close(_)) => return Ok(()),
                     Some(Message::Text(text)) => self.handle_request_of_bitget(&text),
                     Some(_) => Vec::new(),
@@ -212,13 +243,20 @@ impl Connection {
                 socket.send(Message::text(text)).await?;
             }
         }
+        Ok(())
     }
 
     fn next_step(&mut self) -> Vec<String> {
         self.step += 1;
+        let before = std::mem::replace(&mut self.outage, self.options.outage(self.api, self.step));
+        if matches!(self.outage, Some(Outage::Silence | Outage::Disconnect)) {
+            return Vec::new();
+        }
         let messages =
             self.subscriptions.iter_mut().flat_map(|subscription| subscription.messages(self.step));
-        messages.map(|message| message.to_string()).collect()
+        let texts = messages.map(|message| message.to_string()).collect();
+        let is_skipped = self.outage == Some(Outage::Gap) && before.is_none();
+        if is_skipped { Vec::new() } else { texts }
     }
 
     /// A subscription to a book includes its trades. An `unsubscribe` is ignored, because a `subscribe` follows it.
@@ -231,10 +269,9 @@ impl Connection {
             arguments.into_iter().flatten().filter(|argument| argument["channel"] == "books");
         let respond = |argument: &Value| {
             let symbol = argument["instId"].as_str().unwrap_or_default();
-            let Some(market) = Market::new(Api::Bitget, symbol) else {
+            let Some(market) = self.options.market(Api::Bitget, symbol) else {
                 return json!({ "event": "error", "arg": argument, "code": 30001, "msg": UNKNOWN_SYMBOL });
             };
-            let market = market.following(self.options.followed);
             let snapshot = bitget::snapshot(&market, self.step);
             self.subscribe(market);
             snapshot

@@ -69,7 +69,7 @@ impl Bar {
     }
 
     /// A period without trades repeats the close before it.
-    pub(crate) fn without_trades(open_stamp: Stamp, close: Price) -> Bar {
+    pub fn without_trades(open_stamp: Stamp, close: Price) -> Bar {
         Bar {
             open_stamp,
             open: close,

@@ -161,22 +161,15 @@ impl Candles {
         now: Stamp,
         offset_minutes: i32,
     ) -> Vec<Candle> {
-        self.selected(self.select(interval, (start, end), limit, now, offset_minutes), &self.pauses)
+        let selection = self.select(interval, (start, end), limit, now, offset_minutes);
+        let source = selection.calendar.source();
+        let Some((periods, needed)) = self.periods(selection) else { return Vec::new() };
+        let close = self.close_before(source, needed.start);
+        let bars = self.bars_from(source, needed.start);
+        periods.candles(self.earlier.as_ref(), &self.pauses, close, bars).collect()
     }
 
-    /// Like [`Candles::candles`], for a caller that takes them in several steps while trading goes on. They are those
-    /// of this moment.
-    pub fn detached(
-        &self,
-        interval: Interval,
-        span: (Option<Stamp>, Option<Stamp>),
-        limit: usize,
-        now: Stamp,
-        offset_minutes: i32,
-    ) -> impl Iterator<Item = Candle> + Send + use<> {
-        self.detach(self.select(interval, span, limit, now, offset_minutes), &self.pauses)
-    }
-
+    /// Like [`Candles::candles`], with copies of all that the candles are made of.
     pub(crate) fn detach(
         &self,
         selection: Selection,
@@ -190,14 +183,6 @@ impl Candles {
             periods.candles(self.earlier.clone(), pauses.clone(), close, bars.into_iter())
         };
         self.periods(selection).map(detach).into_iter().flatten()
-    }
-
-    pub(crate) fn selected(&self, selection: Selection, pauses: &Pauses) -> Vec<Candle> {
-        let source = selection.calendar.source();
-        let Some((periods, needed)) = self.periods(selection) else { return Vec::new() };
-        let close = self.close_before(source, needed.start);
-        let bars = self.bars_from(source, needed.start);
-        periods.candles(self.earlier.as_ref(), pauses, close, bars).collect()
     }
 
     /// Returns the selected periods that have a candle, and the time whose bars they need.

@@ -14,18 +14,12 @@ pub struct Level {
     pub orders: u32,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-struct LevelTotals {
-    quantity: Amount,
-    orders: u32,
-}
-
 /// One instrument's book: its real orders, and its synthetic levels if it has any. **Invariants:** no level is
 /// empty.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Depth {
     last_update: UpdateId,
-    real: PriceLevels<LevelTotals>,
+    real: PriceLevels<Level>,
     /// The previous synthetic book and the current one.
     synthetic: [SyntheticBook; 2],
 }
@@ -55,11 +49,11 @@ impl Depth {
     }
 
     pub(crate) fn real_levels(&self, side: Side) -> impl Iterator<Item = Level> + '_ {
-        self.real.levels(side).map(|(price, resting)| level(Price(price), resting))
+        self.real.levels(side).map(|(_, level)| *level)
     }
 
     pub fn level(&self, side: Side, price: Price) -> Option<Level> {
-        let real = self.real.get(side, price.0).map(|resting| level(price, resting));
+        let real = self.real.get(side, price.0).copied();
         let synthetic = self.synthetic[1].quantity_at(side, price);
         if synthetic.is_zero() {
             return real;
@@ -128,8 +122,8 @@ impl Depth {
     pub(crate) fn apply(&mut self, change: &BookChanged) {
         self.last_update = change.update;
         if !change.quantity.is_zero() {
-            let resting = LevelTotals { quantity: change.quantity.into(), orders: change.orders };
-            self.real.set(change.side, change.price.0, resting);
+            let BookChanged { side, price, quantity, orders, .. } = *change;
+            self.real.set(side, price.0, Level { price, quantity: quantity.into(), orders });
         } else {
             self.real.remove(change.side, change.price.0);
         }
@@ -143,10 +137,6 @@ impl Depth {
     pub(crate) fn restore(&mut self, last_update: UpdateId) {
         self.last_update = last_update;
     }
-}
-
-fn level(price: Price, resting: &LevelTotals) -> Level {
-    Level { price, quantity: resting.quantity, orders: resting.orders }
 }
 
 /// Fewer changes than this are not compacted.

@@ -7,14 +7,14 @@ use crate::candles::Candles;
 use crate::contract::{Contract, ContractPast, PriceSeries};
 use crate::depth::Depth;
 use crate::earlier::Earlier;
-use crate::hours::Hours;
+use crate::generated_bars::GeneratedBars;
 use crate::interval::Interval;
 use crate::past::Past;
 use crate::pauses::{Pause, Pauses};
 use crate::reference::{Bucket, Reference};
 use crate::synthetic::SyntheticCandles;
 use crate::ticker::{self, AveragePrice, DetachedTicker, Ticker};
-use crate::trades::{TradeRow, Trades};
+use crate::trades::{TradeRow, Trades, push_bounded};
 use generator::PricePath;
 use protocol::calendar::TradingCalendar;
 use protocol::event::{AssetDefined, InstrumentDefined, Trade};
@@ -27,8 +27,11 @@ use protocol::{
     Quantity, SECOND_NS, Side, Stamp,
 };
 use rustc_hash::FxHashMap;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
+
+/// The seconds that were summarized under an older model keep the candles of their trades.
+const EARLIER_MODELS_MAX: usize = 100;
 
 /// The public market data of all instruments.
 ///
@@ -36,11 +39,10 @@ use std::sync::Arc;
 /// them by mistake.
 ///
 /// **Invariants:** the index of an id in its list is the id minus 1; `by_symbol` has every instrument.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Market {
     history: History,
     assets: Vec<AssetName>,
-    asset_ids: FxHashMap<String, AssetId>,
     pub(crate) instruments: Vec<Instrument>,
     by_symbol: FxHashMap<String, InstrumentId>,
     /// The contracts, by the symbols that the futures API shows.
@@ -76,20 +78,13 @@ pub struct Instrument {
     /// `None` for a spot symbol.
     pub contract: Option<Box<Contract>>,
     pub price_model: Option<Box<PriceModelSet>>,
+    /// The models before that one, the oldest first.
+    pub(crate) earlier_models: VecDeque<PriceModelSet>,
 }
 
 impl Market {
     pub fn new(history: History) -> Market {
-        Market {
-            history,
-            assets: Vec::new(),
-            asset_ids: FxHashMap::default(),
-            instruments: Vec::new(),
-            by_symbol: FxHashMap::default(),
-            by_contract_symbol: FxHashMap::default(),
-            next_contract: None,
-            is_spot_asset: BTreeMap::new(),
-        }
+        Market { history, ..Market::default() }
     }
 
     /// Returns a copy for order entry: the definitions, without books and candles. Its last price shows only that an
@@ -104,12 +99,12 @@ impl Market {
             contract: it.contract.clone(),
             calendar: it.calendar.clone(),
             price_model: None,
+            earlier_models: VecDeque::new(),
             ..*it
         };
         Market {
             history,
             assets: self.assets.clone(),
-            asset_ids: self.asset_ids.clone(),
             instruments: self.instruments.iter().map(copy).collect(),
             by_symbol: self.by_symbol.clone(),
             by_contract_symbol: self.by_contract_symbol.clone(),
@@ -137,26 +132,23 @@ impl Market {
     ///
     /// An event that names an unknown instrument or skips an id is ignored.
     pub fn apply(&mut self, event: &Event, stamp: Stamp) {
+        self.try_apply(event, stamp);
+    }
+
+    /// Returns `None` if the event's instrument is unknown.
+    #[inline(always)]
+    fn try_apply(&mut self, event: &Event, stamp: Stamp) -> Option<()> {
         match event {
             Event::BookChanged(change) => {
-                if let Some(instrument) = self.instrument_mut(change.instrument) {
-                    instrument.depth.apply(change);
-                }
+                self.instrument_mut(change.instrument)?.depth.apply(change);
             }
-            Event::Trade(trade) => {
-                if let Some(instrument) = self.instrument_mut(trade.instrument) {
-                    instrument.trade(trade, stamp);
-                }
-            }
+            Event::Trade(trade) => self.instrument_mut(trade.instrument)?.trade(trade, stamp),
             Event::SourceTraded(traded) => {
-                if let Some(instrument) = self.instrument_mut(traded.instrument) {
-                    traded.each().for_each(|(stamp, trade)| instrument.trade(&trade, stamp));
-                }
+                let instrument = self.instrument_mut(traded.instrument)?;
+                traded.each().for_each(|(stamp, trade)| instrument.trade(&trade, stamp));
             }
             Event::SyntheticBookSet(set) => {
-                if let Some(instrument) = self.instrument_mut(set.instrument) {
-                    instrument.depth.set_synthetic(set);
-                }
+                self.instrument_mut(set.instrument)?.depth.set_synthetic(set);
             }
             Event::Promoted(promoted) => {
                 for instrument in &mut self.instruments {
@@ -167,100 +159,85 @@ impl Market {
                 self.define_asset(defined);
             }
             Event::InstrumentDefined(defined) => {
-                if self.define_instrument(defined)
-                    && let Some(instrument) = self.instrument_mut(defined.instrument)
-                {
-                    instrument.enter_status(stamp);
+                if self.define_instrument(defined) {
+                    self.instrument_mut(defined.instrument)?.enter_status(stamp);
                 }
             }
             Event::InstrumentStatusSet(set) => {
-                if let Some(instrument) = self.instrument_mut(set.instrument) {
-                    instrument.definition.status = set.status;
-                    instrument.enter_status(stamp);
-                }
+                let instrument = self.instrument_mut(set.instrument)?;
+                instrument.definition.status = set.status;
+                instrument.enter_status(stamp);
             }
             Event::DelistingScheduled(scheduled) => {
-                if let Some(instrument) = self.instrument_mut(scheduled.instrument) {
-                    instrument.delists_at = Some(scheduled.at).filter(|at| *at != Stamp::NEVER);
-                }
+                let instrument = self.instrument_mut(scheduled.instrument)?;
+                instrument.delists_at = Some(scheduled.at).filter(|at| *at != Stamp::NEVER);
             }
             Event::InstrumentDelisted(delisted) => {
-                if let Some(instrument) = self.instrument_mut(delisted.instrument) {
-                    (instrument.delists_at, instrument.is_delisted) = (None, true);
-                }
+                let instrument = self.instrument_mut(delisted.instrument)?;
+                (instrument.delists_at, instrument.is_delisted) = (None, true);
             }
             Event::SyntheticHistorySet(set) => {
-                if let Some(instrument) = self.instrument_mut(set.instrument) {
-                    let candles = SyntheticCandles::of_event(*set, &instrument.definition);
-                    instrument.set_synthetic_history(candles);
-                }
+                let instrument = self.instrument_mut(set.instrument)?;
+                let candles = SyntheticCandles::of_event(*set, &instrument.definition);
+                instrument.set_synthetic_history(candles);
             }
             Event::PriceModelSet(set) => {
-                if let Some(instrument) = self.instrument_mut(set.instrument) {
-                    instrument.end_prices_before(set, stamp);
-                    instrument.set_price_model(set);
-                }
+                let instrument = self.instrument_mut(set.instrument)?;
+                instrument.end_prices_before(set, stamp);
+                instrument.set_price_model(set);
             }
             Event::MirrorSet(set) if set.account != AccountId::NONE => {
-                if let Some(instrument) = self.instrument_mut(set.instrument)
-                    && instrument.price_model.is_none()
-                {
+                let instrument = self.instrument_mut(set.instrument)?;
+                if instrument.price_model.is_none() {
                     instrument.remove_synthetic_history();
                 }
             }
+            Event::CalendarSet(set) => {
+                let calendar = TradingCalendar::weekly_in_utc(set.entries);
+                self.instrument_mut(set.instrument)?.set_calendar(&calendar);
+            }
             Event::TradingCalendarSet(set) => {
-                if let Some(instrument) = self.instrument_mut(set.instrument) {
-                    instrument.set_calendar(&set.calendar);
-                }
+                self.instrument_mut(set.instrument)?.set_calendar(&set.calendar);
             }
             Event::TradingDaySet(set) => {
-                if let Some(instrument) = self.instrument_mut(set.instrument) {
-                    instrument.day = set.current();
-                }
+                self.instrument_mut(set.instrument)?.day = set.current();
             }
             Event::TradingRulesSet(set) => {
-                if let Some(instrument) = self.instrument_mut(set.instrument) {
-                    instrument.reference.set_rules(&set.rules);
-                }
+                self.instrument_mut(set.instrument)?.reference.set_rules(&set.rules);
             }
             Event::IndicativeChanged(changed) => {
-                if let Some(instrument) = self.instrument_mut(changed.instrument) {
-                    instrument.auction = Some(Auction::indicated(changed, stamp));
-                }
+                let instrument = self.instrument_mut(changed.instrument)?;
+                instrument.auction = Some(Auction::indicated(changed, stamp));
             }
             Event::AuctionUncrossed(uncrossed) => {
-                if let Some(instrument) = self.instrument_mut(uncrossed.instrument) {
-                    let before = instrument.auction.unwrap_or(Auction::begun(stamp));
-                    instrument.auction = Some(before.uncrossed(uncrossed, stamp));
-                    instrument.reference.uncrossed(uncrossed.price, stamp);
-                    // A break or a halt can lie between an auction and the close that ends it.
-                    if !uncrossed.quantity.is_zero() {
-                        instrument.candles.stops.interrupt(stamp);
-                    }
+                let instrument = self.instrument_mut(uncrossed.instrument)?;
+                let before = instrument.auction.unwrap_or(Auction::begun(stamp));
+                instrument.auction = Some(before.uncrossed(uncrossed, stamp));
+                instrument.reference.uncrossed(uncrossed.price, stamp);
+                // A break or a halt can lie between an auction and the close that ends it.
+                if !uncrossed.quantity.is_zero() {
+                    instrument.candles.stops.interrupt(stamp);
                 }
             }
             Event::ContractDefined(defined) => self.define_contract(defined, stamp),
             Event::ContractPricesSet(set) => {
-                if let Some(contract) = self.contract_mut(set.instrument) {
-                    contract.update_samples(set.time);
-                    contract.set_prices(set);
-                    contract.record_prices();
-                }
+                let contract = self.contract_mut(set.instrument)?;
+                contract.update_samples(set.time);
+                contract.set_prices(set);
+                contract.record_prices();
             }
             Event::FundingSettled(settled) => {
-                if let Some(contract) = self.contract_mut(settled.instrument) {
-                    contract.add_funding(settled);
-                }
+                self.contract_mut(settled.instrument)?.add_funding(settled);
             }
             Event::PositionChanged(changed) => {
-                if let Some(contract) = self.contract_mut(changed.instrument) {
-                    let owner = (changed.account, changed.position_side);
-                    contract.update_samples(stamp);
-                    contract.set_position(owner, changed.position.quantity);
-                }
+                let contract = self.contract_mut(changed.instrument)?;
+                let owner = (changed.account, changed.position_side);
+                contract.update_samples(stamp);
+                contract.set_position(owner, changed.position.quantity);
             }
             _ => {}
         }
+        Some(())
     }
 
     /// Returns a spot symbol.
@@ -413,13 +390,9 @@ impl Market {
             return false;
         };
         match self.assets.get_mut(place) {
-            Some(name) => {
-                self.asset_ids.remove(name.as_str());
-                *name = defined.name;
-            }
+            Some(name) => *name = defined.name,
             None => self.assets.push(defined.name),
         }
-        self.asset_ids.insert(defined.name.as_str().to_owned(), defined.asset);
         true
     }
 
@@ -471,6 +444,7 @@ impl Instrument {
             calendar: None,
             contract: None,
             price_model: None,
+            earlier_models: VecDeque::new(),
         }
     }
 
@@ -520,17 +494,20 @@ impl Instrument {
         if let Some((from, until)) = self.candles.pauses.uncovered(from, now)
             && let Some(path) = self.price_path()
         {
-            let hours = Hours::of(path.model(), self.calendar.as_ref());
-            self.candles.pauses.push(Pause { from, until, path, hours });
+            let bars = GeneratedBars::new(path, self.calendar.as_ref());
+            self.candles.pauses.push(Pause { from, until, bars });
         }
     }
 
     pub(crate) fn set_price_model(&mut self, set: &PriceModelSet) {
         if set.model.is_none() {
             self.price_model = None;
+            self.earlier_models.clear();
             return self.remove_synthetic_history();
         }
-        self.price_model = Some(Box::new(*set));
+        if let Some(earlier) = self.price_model.replace(Box::new(*set)) {
+            push_bounded(&mut self.earlier_models, *earlier, EARLIER_MODELS_MAX);
+        }
         if self.candles.earlier.is_none() && !set.history.is_none() {
             self.set_synthetic_history(SyntheticCandles::of_model(set.history, &self.definition));
         }
@@ -546,19 +523,51 @@ impl Instrument {
         self.is_stock() || self.day.is_some()
     }
 
+    /// Whether its calendar closes, with or without trading days.
+    pub fn has_day_ends(&self) -> bool {
+        self.calendar.is_some()
+    }
+
+    /// The minutes east of UTC in which its candles begin if a client names no time zone. A stock has local days if
+    /// midnight in UTC would cut its trading day in two.
+    pub fn candle_offset_minutes(&self, interval: Interval, now: Stamp) -> i32 {
+        match &self.calendar {
+            Some(calendar)
+                if interval >= Interval::Days1
+                    && self.day.is_some()
+                    && calendar.spans_midnight_in_utc() =>
+            {
+                calendar.offset_minutes_at(now).into()
+            }
+            _ => 0,
+        }
+    }
+
     pub fn has_generated_prices(&self) -> bool {
         self.price_model.is_some()
     }
 
     /// The generated prices from now on, which follow the current filters.
     pub fn price_path(&self) -> Option<PricePath> {
+        Some(self.path_of(self.price_model.as_ref()?.model))
+    }
+
+    pub(crate) fn path_of(&self, model: PriceModel) -> PricePath {
         let filters = &self.definition.filters;
         let model = PriceModel {
             tick: filters.price.tick.max(Price(1)),
             step: filters.lot_size.step.max(Quantity(1)),
-            ..self.price_model.as_ref()?.model
+            ..model
         };
-        Some(PricePath::new(model, &self.definition))
+        PricePath::new(model, &self.definition)
+    }
+
+    /// Whether it has a generated book that trades, and that is of an earlier second.
+    pub fn lacks_prices_at(&self, now: Stamp) -> bool {
+        self.has_generated_prices()
+            && self.candles.latest().0 / SECOND_NS < now.0 / SECOND_NS
+            && self.definition.status == InstrumentStatus::Trading
+            && self.depth.has_synthetic_book()
     }
 
     fn remove_synthetic_history(&mut self) {
@@ -642,7 +651,7 @@ impl Instrument {
         AveragePrice { price: if is_hidden { Price::ZERO } else { average.price }, ..average }
     }
 
-    /// The candles of a contract's price, selected as in [`Candles::detached`]. The gaps of a recording have none.
+    /// The candles of a contract's price, selected as in [`Candles::candles`]. The gaps of a recording have none.
     pub fn price_candles(
         &self,
         series: PriceSeries,

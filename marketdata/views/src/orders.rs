@@ -40,7 +40,8 @@ impl OrderBooks {
         books.ids.begin_command(sequence);
         venue.iter().for_each(|event| books.apply(event));
         for (book, instrument) in books.books.iter_mut().zip((1..).map(InstrumentId)) {
-            book.begin_restore(sequence, collecting.contains(&instrument));
+            book.last_change = sequence;
+            book.is_collecting = collecting.contains(&instrument);
         }
         for order in orders {
             if let Some(book) = index_of(order.instrument.0).and_then(|at| books.books.get_mut(at))
@@ -72,7 +73,7 @@ impl OrderBooks {
         book.apply(event, &mut self.ids, &mut self.changes);
         if !self.changes.is_empty() || book.is_collecting() != was_collecting {
             self.changed = Some(instrument);
-            book.note_change(self.sequence);
+            book.last_change = self.sequence;
         }
     }
 

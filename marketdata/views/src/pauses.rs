@@ -4,13 +4,11 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use generator::PricePath;
 use protocol::calendar::TradingCalendar;
 use protocol::{MINUTE_NS, Price, Stamp};
 
 use crate::bar::Bar;
-use crate::hours::Hours;
-use crate::synthetic::generated_bar;
+use crate::generated_bars::GeneratedBars;
 use crate::trades::push_bounded;
 
 /// The number of pauses that are kept per instrument. The time of an older one has candles without trades.
@@ -21,8 +19,7 @@ const PAUSES_MAX: usize = 1_000;
 pub(crate) struct Pause {
     pub(crate) from: Stamp,
     pub(crate) until: Stamp,
-    pub(crate) path: PricePath,
-    pub(crate) hours: Hours,
+    pub(crate) bars: GeneratedBars,
 }
 
 /// The newest pauses. **Invariants:** each begins at or after the end of the one before it.
@@ -52,7 +49,7 @@ impl Pauses {
 
     pub(crate) fn set_calendar(&mut self, calendar: Option<&Arc<TradingCalendar>>) {
         for pause in &mut self.0 {
-            pause.hours = Hours::of(pause.path.model(), calendar);
+            pause.bars = GeneratedBars::new(*pause.bars.path(), calendar);
         }
     }
 
@@ -72,20 +69,13 @@ impl Pauses {
 
     /// The price at a time within a pause.
     pub(crate) fn price_at(&self, time: Stamp) -> Option<Price> {
-        self.overlapping(time, time)
-            .next()
-            .map(|pause| pause.path.price(pause.hours.last_open(time)))
+        self.overlapping(time, time).next().map(|pause| pause.bars.price(time))
     }
 
     /// Adds what was generated from `open` to `end` to the bar of that time's trades.
     pub(crate) fn complete(&self, traded: Option<Bar>, open: Stamp, end: Stamp) -> Option<Bar> {
         self.overlapping(open, end).fold(traded, |bar, pause| {
-            let generated = generated_bar(
-                &pause.path,
-                &pause.hours,
-                pause.from.max(open),
-                pause.until.min(end),
-            );
+            let generated = pause.bars.bar(pause.from.max(open), pause.until.min(end));
             let Some(generated) = generated else { return bar };
             let Some(before) = bar else { return Some(generated) };
             let mut all = before;

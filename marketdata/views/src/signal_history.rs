@@ -1,4 +1,4 @@
-//! The recent past of each source of a feed, and of each stock: its mid price and imbalances, once a second.
+//! The recent past of each source of a feed, and of each own book: its mid price and imbalances, once a second.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -7,15 +7,15 @@ use protocol::{InstrumentId, SECOND_NS, Stamp};
 
 use crate::feed::{FeedSource, Feeds};
 use crate::feed_updates::FeedUpdate;
-use crate::market::Market;
+use crate::market::{Instrument, Market};
 use crate::obi::{OBI_LEVELS, Ratio};
-use crate::signals::{ObiDepths, Signals};
+use crate::signals::{LevelBook, ObiDepths, Signals};
 use crate::trades::push_bounded;
 
 /// Five minutes.
 const SAMPLES_MAX: usize = 300;
-/// Only the stocks among this many first symbols have samples, which take time in each second.
-const STOCKS_MAX: usize = 500;
+/// Only this many first symbols have samples, which take time in each second.
+const OWN_BOOKS_MAX: usize = 500;
 /// The decimal places of our own prices and quantities.
 const OWN_SCALE: u8 = 8;
 
@@ -36,7 +36,7 @@ pub struct SignalHistory {
     /// By the name of the source.
     samples: BTreeMap<String, Samples>,
     sampled_second: u64,
-    of_stocks: BTreeMap<InstrumentId, Samples>,
+    of_own_books: BTreeMap<InstrumentId, Samples>,
 }
 
 impl SignalHistory {
@@ -57,16 +57,14 @@ impl SignalHistory {
         }
     }
 
-    /// Adds a sample for each stock, unless this second has them.
-    pub fn sample_stocks(&mut self, market: &Market, now: Stamp) {
-        let depths = ObiDepths::default();
-        for stock in market.instruments().take(STOCKS_MAX).filter(|own| own.is_stock()) {
-            let samples = self.of_stocks.entry(stock.id).or_default();
+    /// Adds a sample for each own book, unless this second has them.
+    pub fn sample_own(&mut self, market: &Market, now: Stamp) {
+        for own in market.all_instruments().take(OWN_BOOKS_MAX) {
+            let samples = self.of_own_books.entry(own.id).or_default();
             if samples.back().is_some_and(|last| last.time.0 / SECOND_NS == now.0 / SECOND_NS) {
                 return;
             }
-            let signals = Signals::of(&stock.depth, (OWN_SCALE, OWN_SCALE), &depths);
-            push_bounded(samples, SignalSample { time: now, ..sample_of(signals) }, SAMPLES_MAX);
+            push_bounded(samples, own_sample(&own.depth, now), SAMPLES_MAX);
         }
     }
 
@@ -75,15 +73,28 @@ impl SignalHistory {
         self.samples.get(&source.name()).unwrap_or(&NO_SAMPLES)
     }
 
-    /// The oldest first. Errors: the message for a stock that is not sampled.
-    pub fn of_stock(&self, stock: InstrumentId) -> Result<&VecDeque<SignalSample>, String> {
-        if stock.0 as usize > STOCKS_MAX {
+    /// The oldest first. Errors: the message for a symbol that is not sampled.
+    pub fn of_own(&self, own: &Instrument) -> Result<VecDeque<SignalSample>, String> {
+        if own.id.0 as usize > OWN_BOOKS_MAX {
             return Err(format!(
-                "Only the first {STOCKS_MAX} symbols have a history; subscribe to the stream @obi."
+                "Only the first {OWN_BOOKS_MAX} symbols have a history; subscribe to the stream @obi."
             ));
         }
-        Ok(self.of_stocks.get(&stock).unwrap_or(&NO_SAMPLES))
+        let mut samples = self.of_own_books.get(&own.id).cloned().unwrap_or_default();
+        let oldest = samples.front().map_or(Stamp::NEVER, |sample| sample.time);
+        let summarized = own.summarized_seconds(oldest..Stamp::NEVER);
+        for sample in &mut samples {
+            if let Some(second) = summarized.get(&(sample.time.0 / SECOND_NS)) {
+                *sample = own_sample(&second.book, sample.time);
+            }
+        }
+        Ok(samples)
     }
+}
+
+fn own_sample(book: &impl LevelBook, time: Stamp) -> SignalSample {
+    let signals = Signals::of(book, (OWN_SCALE, OWN_SCALE), &ObiDepths::default());
+    SignalSample { time, ..sample_of(signals) }
 }
 
 fn sample_of(signals: Signals) -> SignalSample {

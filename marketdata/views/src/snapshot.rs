@@ -8,7 +8,7 @@ use crate::bar::Bar;
 use crate::candles::{Candles, EvictedBar};
 use crate::contract::{Contract, Funding, PositionsSample};
 use crate::earlier::Earlier;
-use crate::hours::Hours;
+use crate::generated_bars::GeneratedBars;
 use crate::interval::Interval;
 use crate::market::{Instrument, Market};
 use crate::past::PastCandles;
@@ -285,8 +285,8 @@ fn reference(writer: &mut Writer, instrument: &Instrument) {
 fn listing(writer: &mut Writer, it: &Instrument) {
     let instrument = it.id;
     it.candles.stops.iter().for_each(|stop| writer.write(&StopState { instrument, stop: *stop }));
-    for &Pause { from, until, ref path, .. } in it.candles.pauses.iter() {
-        writer.write(&PauseState { instrument, from, until, model: *path.model() });
+    for &Pause { from, until, ref bars } in it.candles.pauses.iter() {
+        writer.write(&PauseState { instrument, from, until, model: *bars.path().model() });
     }
     match &it.candles.earlier {
         Some(Earlier::Synthetic(synthetic)) => {
@@ -295,8 +295,8 @@ fn listing(writer: &mut Writer, it: &Instrument) {
         Some(Earlier::Past(past)) => past.save(instrument, writer),
         None => {}
     }
-    if let Some(set) = &it.price_model {
-        writer.write(&**set);
+    for set in it.earlier_models.iter().chain(it.price_model.as_deref()) {
+        writer.write(set);
     }
     // It gives their hours to the pauses and the history above.
     if let Some(&calendar) = it.calendar.as_deref() {
@@ -365,7 +365,8 @@ fn restore(market: &mut Market, view: &RecordView<'_>) -> Result<bool, RecordErr
             let PauseState { instrument, from, until, model } = view.decode()?;
             market.instrument_mut(instrument).is_some_and(|instrument| {
                 let path = PricePath::new(model, &instrument.definition);
-                instrument.candles.pauses.push(Pause { from, until, path, hours: Hours::default() })
+                let bars = GeneratedBars::new(path, None);
+                instrument.candles.pauses.push(Pause { from, until, bars })
             })
         }
         PriceModelSet::KIND => {

@@ -9,6 +9,7 @@ use protocol::*;
 use std::collections::BTreeMap;
 
 mod feed;
+mod generated;
 mod past;
 mod pauses;
 mod stops;
@@ -133,8 +134,8 @@ impl Query {
         let now = now.max(steps[steps.len() - 1].stamp);
         Query {
             interval,
-            start: Some(start).filter(|_| random.below(2) == 0),
-            end: Some(end).filter(|_| random.below(2) == 0),
+            start: (random.below(2) == 0).then_some(start),
+            end: (random.below(2) == 0).then_some(end),
             limit: random.below(12) as usize,
             now,
             offset,
@@ -235,7 +236,10 @@ fn histories_keep_their_limits_and_their_newest() {
         apply_all(&mut small, &steps);
         apply_all(&mut large, &steps);
         let trades = &views(&small).trades;
-        assert_eq!((trades.len(), trades.recent_aggregates(usize::MAX).count()), (7, 3));
+        assert_eq!(
+            (trades.len(), trades.aggregates_between(None, None, usize::MAX).count()),
+            (7, 3)
+        );
         assert!(trades.recent(7).eq(views(&large).trades.recent(7)));
         for (interval, offset) in Interval::ALL.iter().flat_map(|i| OFFSETS.map(|o| (*i, o))) {
             let query = Query::random(&mut random, &steps, interval, offset);
@@ -367,7 +371,7 @@ fn aggregates_are_the_runs_of_their_trades() {
         let mut market = market(History::default());
         apply_all(&mut market, &steps);
         let trades = &views(&market).trades;
-        let all: Vec<AggregateTrade> = trades.recent_aggregates(usize::MAX).collect();
+        let all: Vec<AggregateTrade> = trades.aggregates_between(None, None, usize::MAX).collect();
         for row in &all {
             let run: Vec<&TimedTrade> =
                 steps.iter().filter(|step| step.trade.aggregate == row.id).collect();

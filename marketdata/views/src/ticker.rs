@@ -276,7 +276,7 @@ mod tests {
 
     #[test]
     fn the_first_filter_that_is_present_states_the_minutes() {
-        let mut filters = Filters::NONE;
+        let mut filters = Filters::default();
         assert_eq!(average_minutes(&filters), 5);
         filters.percent_price.average_minutes = 7;
         filters.present = filter::PERCENT_PRICE;

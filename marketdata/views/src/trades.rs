@@ -79,7 +79,7 @@ impl Trades {
 
     /// The newest trades, oldest first.
     pub fn recent(&self, limit: usize) -> impl Iterator<Item = TradeRow> {
-        newest(&self.rows, limit)
+        self.rows.range(self.rows.len().saturating_sub(limit)..self.rows.len())
     }
 
     /// Trades from this id on, or from the oldest that is kept.
@@ -95,11 +95,6 @@ impl Trades {
     /// The newest aggregate; the next trade may still be part of it.
     pub fn last_aggregate(&self) -> Option<&AggregateTrade> {
         self.aggregates.last.as_ref()
-    }
-
-    /// The newest aggregates, oldest first.
-    pub fn recent_aggregates(&self, limit: usize) -> impl Iterator<Item = AggregateTrade> {
-        newest(&self.aggregates, limit)
     }
 
     /// Aggregates from this id on, or from the oldest that is kept.
@@ -195,8 +190,4 @@ pub(crate) fn push_bounded<T>(rows: &mut VecDeque<T>, row: T, rows_max: usize) -
     let evicted = if rows.len() >= rows_max { rows.pop_front() } else { None };
     rows.push_back(row);
     evicted
-}
-
-fn newest<T: Row + Copy>(rows: &Recent<T>, limit: usize) -> impl Iterator<Item = T> {
-    rows.range(rows.len().saturating_sub(limit)..rows.len())
 }

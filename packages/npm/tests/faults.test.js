@@ -120,9 +120,9 @@ test('a bot is awaited and ends with its test', async ({ exchange }) => {
   expect(bot.signalCode).toBe('SIGTERM');
 });
 
-test.runIf(process.platform === 'linux')('an isolated bot needs no other URL', async ({ exchange }) => {
+test('a bot needs no other URL', async ({ exchange }) => {
   const script = 'grep -q api.binance.com /etc/hosts && curl https://api.binance.com/api/v3/time';
-  await exchange.startBot(['sh', '-c', script], { isolate: true });
+  await exchange.startBot(['sh', '-c', script]);
   expect(await exchange.waitFor(() => exchange.requests())).toMatchObject([{ method: 'time' }]);
 });
 

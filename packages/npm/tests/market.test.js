@@ -112,6 +112,7 @@ test('filters, fees and listings change during a test', async ({ exchange }) => 
 test.for([
   [{ symbols: { SOLUSDT: { price: 1 } } }, 'needs both assets'],
   [{ fees: { maker: 0.001 } }, 'not exact'],
+  [{ fees: 0 }, 'as an object'],
   [{ rate_limits: true }, "no option 'rate_limits'"],
   [{ fees: { maker: 0 }, config: 'a.toml' }, 'move them into that file'],
 ])('bad options are explained: %j', async ([options, message]) => {

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
 
-import { Server } from 'outcry/testing';
+import { Running, Server } from 'outcry/testing';
 import { test, testWith } from 'outcry/vitest';
 
 const OPTIONS = { stocks: true, shortSales: true };
@@ -78,7 +78,9 @@ testWith({ ...OPTIONS, funds: { USD: 1100 } })('a shortfall is bought in at the 
   await sell(exchange, 100);
   await exchange.setPrice('STK001', 25);
   await exchange.endDay();
-  expect(await exchange.position('STK001')).toBeUndefined();
+  // The equity of about 600 USD covers 30 % of no more than 80 shares.
+  expect(await quantity(exchange)).toBeGreaterThanOrEqual(-80);
+  expect(await quantity(exchange)).toBeLessThanOrEqual(-75);
 });
 
 test('an own stock has lending terms', async () => {
@@ -149,6 +151,21 @@ function recording() {
   writeFileSync(market, ['Date,Open,High,Low,Close,Volume', ...days].join('\n'));
   return market;
 }
+
+test('symbols adds a pair beside a recorded stock', async () => {
+  const symbols = { 'X/USD': { price: 7 } };
+  const exchange = await (await start({ stocks: true, market: recording(), symbols })).exchange();
+  await exchange.clock.run('49h');
+  await exchange.ask('X/USD', 7, 2);
+  expect((await exchange.order('X/USD', 'BUY', 7, 2)).status).toBe('FILLED');
+  expect(await exchange.clock.state()).toHaveProperty('session');
+});
+
+test('an account of a running exchange has the currency of its recorded stock', async () => {
+  const server = await start({ stocks: true, market: recording() });
+  const account = await new Running(server.http, server._token()).account();
+  expect([await account.balance('USD'), await account.balance('USDT')].map(Number)).toEqual([10_000, 0]);
+});
 
 test('a recorded stock is lent only with the option', async () => {
   const market = recording();

@@ -77,7 +77,7 @@ withStocks('the advice for a large move of a stock works', async ({ exchange }) 
   await exchange.resume('STK001');
   await exchange.setVolatilityBand('STK001', 0);
   await exchange.setPrice('STK001', 17);
-  await expect(exchange.setPrice('STK001', 12)).rejects.toThrow(/allows 14 to 26.*endDay\(\)/);
+  await expect(exchange.setPrice('STK001', 12)).rejects.toThrow(/allows 14 to 26.*'STK001': \{ price: 12 \}.*endDay\(\)/);
   await exchange.halt('STK002');
   await exchange.endDay();
   await exchange.setPrice('STK001', 12);

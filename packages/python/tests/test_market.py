@@ -160,6 +160,7 @@ def test_orders_and_fills_are_complete_beyond_one_page(exchange):
         ({"symbols": {"SOL/USDT": {"price": 1, "tick": 1}}}, "no option 'tick'"),
         ({"fees": {"maker": 0.001}}, "not exact"),
         ({"rate_limits": {"weight": 1}}, "weight_per_minute"),
+        ({"rate_limits": {"orders_per_day": "many"}}, "orders_per_day is many"),
         ({"fees": {"maker": 0}, "config": "a.toml"}, "move them into that file"),
     ],
 )

@@ -1,4 +1,4 @@
-"""Tests of `start_bot` and `wait_for`."""
+"""Tests of `start_bot` and `wait_for` that run on any system. test_isolated_bots.py has the others."""
 
 import sys
 
@@ -13,7 +13,7 @@ time.sleep(600)
 
 def test_a_bot_is_awaited_and_ends_with_its_test(exchange_server):
     with exchange_server.exchange() as exchange:
-        process = exchange.start_bot([sys.executable, "-c", ASKS_FOR_THE_TIME])
+        process = exchange.start_bot([sys.executable, "-c", ASKS_FOR_THE_TIME], isolate=False)
         assert exchange.wait_for(exchange.requests)[0]["method"] == "time"
     assert process.poll() is not None
 
@@ -41,6 +41,6 @@ def test_a_failed_assertion_means_not_yet(exchange):
 
 
 def test_a_bot_that_fails_ends_the_wait_and_its_output_stays_text(exchange):
-    exchange.start_bot([sys.executable, "-c", r"raise SystemExit('no \x1b[2J key')"])
+    exchange.start_bot([sys.executable, "-c", r"raise SystemExit('no \x1b[2J key')"], isolate=False)
     with pytest.raises(AssertionError, match=r"(?s)exited with an error.*status 1, and printed:\n  no \\x1b\[2J key"):
         exchange.wait_for(exchange.open_orders, timeout=600)

@@ -181,7 +181,7 @@ exchange.order("BTCUSDT", "BUY", 59_990, "0.01")
 exchange.clock.run("1h")
 assert exchange.performance()["fills"] == len(exchange.fills("BTCUSDT")) > 0
 """
-    assert recorded.start_bot([sys.executable, "-c", source]).wait(60) == 0
+    assert recorded.start_bot([sys.executable, "-c", source], isolate=False).wait(60) == 0
     assert (recorded.clock.now(), recorded.balance("BTC")) == (START + HOUR, Decimal("0.00999"))
 
 

@@ -4,7 +4,7 @@ from decimal import Decimal
 
 import pytest
 
-from outcry.testing import Refused, Server
+from outcry.testing import Refused, Running, Server
 
 short_sales = pytest.mark.outcry(stocks=True, short_sales=True)
 
@@ -71,7 +71,8 @@ def test_a_shortfall_is_bought_in_at_the_next_opening(exchange):
     sell(exchange, 100)
     exchange.set_price("STK001", 25)
     exchange.end_day()
-    assert exchange.position("STK001") is None
+    # The equity of about 600 USD covers 30 % of no more than 80 shares.
+    assert -80 <= exchange.position("STK001")["quantity"] <= -75
 
 
 @short_sales
@@ -153,6 +154,20 @@ def test_a_recorded_stock_is_lent_only_with_the_option(file):
         exchange.clock.run("49h")
         exchange.order("ACME/USD", "SELL", 95, 10)
         assert exchange.position("ACME")["quantity"] == -10
+
+
+def test_symbols_adds_a_pair_beside_a_recorded_stock(file):
+    with Server(stocks=True, market=file, symbols={"X/USD": {"price": 7}}) as server, server.exchange() as exchange:
+        exchange.clock.run("49h")
+        exchange.ask("X/USD", 7, 2)
+        assert exchange.order("X/USD", "BUY", 7, 2)["status"] == "FILLED"
+        assert "session" in exchange.clock.state()
+
+
+def test_an_account_of_a_running_exchange_has_the_currency_of_its_recorded_stock(file):
+    with Server(stocks=True, market=file) as server:
+        account = Running(server.http, server._token).account()
+        assert (account.balance("USD"), account.balance("USDT")) == (10_000, 0)
 
 
 @pytest.mark.parametrize("options", [{"stocks": True}, {"hours": "America/New_York,09:30-16:00"}])

@@ -88,7 +88,7 @@ def test_the_advice_for_a_large_move_of_a_stock_works(exchange):
     exchange.resume("STK001")
     exchange.set_volatility_band("STK001", 0)
     exchange.set_price("STK001", 17)
-    with pytest.raises(RuntimeError, match=r"allows 14 to 26.*end_day\(\)"):
+    with pytest.raises(RuntimeError, match=r'allows 14 to 26.*symbols={"STK001": {"price": 12}}.*end_day\(\)'):
         exchange.set_price("STK001", 12)
     exchange.halt("STK002")
     exchange.end_day()
@@ -108,6 +108,12 @@ def test_a_kept_market_gets_its_band_back_and_ends_an_auction():
                 exchange.set_price("STK002", 17)
         assert server.admin("GET", "instruments/STK001/rules") == before
         assert server.admin("GET", "instruments")[1]["status"] == "TRADING"
+
+
+@pytest.mark.outcry(stocks=True, symbols={"STK001": {"price": 12}})
+def test_a_shipped_stock_can_start_beyond_its_daily_limit(exchange):
+    exchange.set_price("STK001", 12)
+    assert exchange.price("STK001") == 12
 
 
 def test_pairs_have_no_trading_days_but_can_have_a_band(exchange):

@@ -77,7 +77,7 @@ def test_a_server_that_cannot_start_says_why():
 
 def test_nothing_is_left_behind():
     server = Server()
-    folder = server._folder
+    folder = server.data.parent
     server.stop()
     server.stop()
     assert not folder.exists()

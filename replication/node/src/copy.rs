@@ -21,8 +21,8 @@ use store::segment::{self, Identity, LogKind, SEGMENT_HEADER_LENGTH};
 use store::snapshot::Payload;
 use store::writer::{LogOptions, Spares};
 use store::{
-    Disk, Durable, DurableFacts, Frame, FrameFlags, FrameKind, FrameMeta, Lock, SnapshotFacts,
-    Snapshots, Storage, Tail, Writer,
+    Disk, Durable, DurableFacts, Frame, FrameFlags, FrameMeta, Lock, SnapshotFacts, Snapshots,
+    Storage, Tail, Writer,
 };
 use tracing::warn;
 
@@ -59,15 +59,17 @@ impl CopyRange {
 /// Atomically creates the data folder `into` from a range of `from`, with the cluster id `cluster`. Returns
 /// the last command in the copy.
 ///
-/// A node may be writing to `from` meanwhile.
+/// A node may be writing to `from` meanwhile. `add_files` may write into the unfinished copy. It runs before the logs are
+/// read and while retention waits, so the copy's logs reach whatever those files refer to.
 pub fn copy(
     from: &Folder,
     data: &Path,
     part: CopyRange,
     into: &Path,
     cluster: u128,
+    add_files: impl FnOnce(&Path) -> Result<()>,
 ) -> Result<u64> {
-    copy_as(from, data, part, into, Identity { cluster, node: 1 })
+    copy_as(from, data, part, into, Identity { cluster, node: 1 }, add_files)
 }
 
 pub(crate) fn copy_as(
@@ -76,13 +78,19 @@ pub(crate) fn copy_as(
     part: CopyRange,
     into: &Path,
     identity: Identity,
+    add_files: impl FnOnce(&Path) -> Result<()>,
 ) -> Result<u64> {
     let is_free = !into.exists() || gitignore::is_empty_folder(into);
     ensure!(is_free, "{} is not empty: name a new or empty folder for the copy", into.display());
     let new = StagingFolder::begin(into)?;
+    let users_file = into.join(gitignore::FILE_NAME);
+    let users_lines = if users_file.exists() { fs::read(&users_file)? } else { Vec::new() };
+    gitignore::ignore_copy(&new.0, &users_lines)?;
+    let _retention = Lock::pause_retention(&from.data_dir.log)?;
+    add_files(&new.0)?;
     let sequence = fill(from, data, part, &new.0, identity)?;
     // Only an empty folder can be replaced.
-    let _ = fs::rename(into.join(gitignore::FILE_NAME), new.0.join(gitignore::FILE_NAME));
+    let _ = fs::remove_file(users_file);
     new.finish(into)?;
     Ok(sequence)
 }
@@ -114,7 +122,6 @@ fn fill(
     let file = NodeFile { identity, memory_log: None, shared_memory, in_cluster: false };
     let data_dir = DataDir::of(into, &file);
     let storage = Disk::shared();
-    let _retention = Lock::pause_retention(&from.data_dir.log)?;
     // They are opened first, because those that a running node saves meanwhile are after the end of the copy.
     let (snapshots, views) = (intact(Some(&from.snapshots))?, intact(from.views()?.as_ref())?);
     let open_files = |read: &(SnapshotFacts, Payload)| {
@@ -205,6 +212,7 @@ pub(crate) fn copy_commands(
     check_space(log_bytes + log_bytes.min(segment_bytes.unwrap_or(0)) + snapshot_bytes as u64)?;
 
     let new = StagingFolder::begin(into)?;
+    gitignore::ignore_copy(&new.0, &[])?;
     let identity = from.node.identity;
     let file = NodeFile { memory_log: None, in_cluster: false, ..from.node.clone() };
     let data_dir = DataDir::of(&new.0, &file);
@@ -228,16 +236,7 @@ fn copy_log(
     into: &Path,
     identity: Identity,
 ) -> Result<Tail> {
-    let largest = from.segments(kind)?.map(|it| it.segment_bytes).max();
-    // Every frame fits into the largest source segment, and into a segment that holds the entire range.
-    let all = (end - start.position + 2 * SEGMENT_HEADER_LENGTH as u64)
-        .next_multiple_of(SEGMENT_HEADER_LENGTH as u64);
-    let mut writer = create_log(
-        into,
-        (kind, identity),
-        largest.unwrap_or(all).min(all),
-        Tail { term: TERM, ..start },
-    )?;
+    let mut writer = create_log_for(from, kind, (start, end), into, identity)?;
     let mut reader = from.reader(kind, ReadFrom::Position(start.position), end)?;
     let mut copied_to = start.position;
     while let Some(frame) = reader.next(end)? {
@@ -259,6 +258,26 @@ fn copy_log(
     writer.write()?;
     writer.sync()?;
     Ok(*writer.tail())
+}
+
+/// Creates the empty log that takes a copy of this range.
+pub(crate) fn create_log_for(
+    from: &Folder,
+    kind: LogKind,
+    (start, end): (Tail, u64),
+    into: &Path,
+    identity: Identity,
+) -> Result<Writer> {
+    let largest = from.segments(kind)?.map(|header| header.segment_bytes).max();
+    // Every frame fits into the largest source segment, and into a segment that holds the entire range.
+    let all = (end - start.position + 2 * SEGMENT_HEADER_LENGTH as u64)
+        .next_multiple_of(SEGMENT_HEADER_LENGTH as u64);
+    create_log(
+        into,
+        (kind, identity),
+        largest.unwrap_or(all).min(all),
+        Tail { term: TERM, ..start },
+    )
 }
 
 pub(crate) fn create_log(
@@ -295,17 +314,7 @@ fn append_skip(writer: &mut Writer, skipped: u64) {
         &SkipCommand { envelope: Envelope::INTERNAL, sequence: Sequence(skipped) },
         &mut record,
     );
-    let meta = FrameMeta {
-        kind: FrameKind::Commands,
-        flags: FrameFlags::ENDS_COMMAND,
-        count: 1,
-        term: TERM,
-        first_sequence: sequence + 1,
-        last_sequence: sequence + 1,
-        stamp,
-        hash: 0,
-    };
-    writer.append(&meta, &record);
+    writer.append(&FrameMeta::commands_after(sequence, 1, TERM, stamp), &record);
 }
 
 /// The part of a frame up to the command `last`. `None` if the frame begins after it.

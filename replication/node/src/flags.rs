@@ -1,7 +1,9 @@
 //! The state of a running node that its threads share.
 
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU32, AtomicU64, Ordering};
 
+use protocol::command::AccountName;
 use store::activity::DiskActivity;
 
 use crate::standby::flags::SiteFlags;
@@ -25,6 +27,8 @@ pub(crate) struct Flags {
     /// 1 + the number of mirrored sources of which this node has no book; 0 without live mirrors.
     pub(crate) missing_sources: AtomicU8,
     pub(crate) lacks_descriptors: AtomicBool,
+    /// Set if the exchange has a simulated market, whose commands need not wait for the disk.
+    pub(crate) simulated_accounts: OnceLock<Vec<AccountName>>,
     pub(crate) disk: std::sync::Arc<DiskActivity>,
     pub(crate) site: SiteFlags,
 }

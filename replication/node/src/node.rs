@@ -8,11 +8,12 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result};
 use bus::{DataDir, NodeFile, Readers};
 use protocol::Stamp;
+use protocol::rules::RULES_ID_SKIPS;
 use replication::{Clock, Durability};
 use store::activity::MonitoredStorage;
 use store::runtime::{ControlBlock, StatusWord, Watch};
 use store::segment::{Identity, LogKind};
-use store::{CursorKind, Cursors, FrameCache, Lock, SnapshotFacts, Snapshots};
+use store::{CursorKind, Cursors, FrameCache, Lock, SnapshotFacts};
 use tracing::warn;
 
 use crate::cluster::links::Links;
@@ -49,23 +50,16 @@ impl Node {
     ///
     /// Errors name the file, the offset and what to do; nothing is lost by trying again.
     pub fn open(options: &NodeOptions, clock: Box<dyn Clock>) -> Result<(Node, RecoveryReport)> {
-        Node::open_linked(options, None, clock)
+        Node::open_with_early_readers(options, None, clock, &mut drop)
     }
 
-    /// As [`Node::open`], for a node that replicates its log over `links`.
-    pub fn open_linked(
-        options: &NodeOptions,
-        links: Option<Links>,
-        clock: Box<dyn Clock>,
-    ) -> Result<(Node, RecoveryReport)> {
-        Node::open_with_early_readers(options, links, clock, &mut drop)
-    }
-
-    /// As [`Node::open_linked`]. Before the replay, `on_events` may get readers, to read the existing events in
-    /// parallel. What they read is valid only if the opened node's log has the same hash at that position.
+    /// As [`Node::open`]. A node of a cluster replicates its log over `links`.
+    ///
+    /// Before the replay, `on_events` may get readers, to read the existing events in parallel. What they read is
+    /// valid only if the opened node's log has the same hash at that position.
     pub fn open_with_early_readers(
         options: &NodeOptions,
-        links: Option<Links>,
+        mut links: Option<Links>,
         clock: Box<dyn Clock>,
         on_events: &mut dyn FnMut(Readers),
     ) -> Result<(Node, RecoveryReport)> {
@@ -75,6 +69,9 @@ impl Node {
         };
         if lock.is_some() {
             crate::ignore_in_git(&options.data);
+        }
+        if let Some(links) = &mut links {
+            links.resolve_encryption(&options.data)?;
         }
         let storage = &options.storage;
         let has_lost_its_log =
@@ -107,7 +104,6 @@ impl Node {
             cursors,
             command_cache,
             event_cache,
-            durability: options.durability,
             executed: ExecutedSlots::of(number_of(&identity)?),
             _locks: Arc::new([log_lock, lock]),
             runtime,
@@ -126,8 +122,7 @@ impl Node {
             set_aside("it is damaged")?;
         }
         let mut open = || {
-            let snapshots =
-                Snapshots::open(Arc::clone(storage), &shared.data_dir.snapshots, identity)?;
+            let snapshots = shared.snapshots_in(&shared.data_dir.snapshots)?;
             let start = recover::find_start(&snapshots, &shared, options, is_new)?;
             let (mut log, found) = CommandLog::open(&shared, options, start.commands, clock.read())
                 .context("command log")?;
@@ -164,20 +159,18 @@ impl Node {
             warn!("cannot record the reboot in {}: {error}", data.display());
         }
         let (cursors, executed) = (shared.cursors.clone(), shared.executed.clone());
-        let mut ingest = Ingest::new(
-            log.into_replication(clock.recorded_from(), standby.is_some()),
-            links,
-            clock,
-            cursors,
-            executed,
-            Arc::clone(&shared.flags),
-        );
+        let mut replication = log.into_replication(clock.recorded_from(), standby.is_some());
+        if apply.engine().rules() >= RULES_ID_SKIPS {
+            replication.enable_id_skips();
+        }
+        let mut ingest =
+            Ingest::new(replication, links, clock, cursors, executed, Arc::clone(&shared.flags));
         shared.cursors.publish(CursorKind::Committed, apply.position(), recovered.sequence);
         ingest.publish();
         // This also tells the links where the log ends.
         ingest.deliver_from_site()?;
         received_snapshot::remove(storage.as_ref(), &options.data)?;
-        Ok((Node { ingest, apply, shared }, recovered))
+        Ok((Node { ingest, apply, shared }, RecoveryReport { has_new_memory, ..recovered }))
     }
 
     /// Runs one iteration of both stages on this thread. Returns true if there was work.
@@ -266,11 +259,7 @@ const DRAIN_TIMEOUT: Duration = Duration::from_millis(500);
 fn free_full_disk(shared: &Shared, options: &NodeOptions) -> Result<()> {
     let free = options.storage.free_bytes(&shared.data_dir.log).unwrap_or(u64::MAX);
     if options.retention_bytes_max > 0 && free < 2 * options.segment_bytes {
-        let snapshots = Snapshots::open(
-            Arc::clone(&shared.storage),
-            &shared.data_dir.snapshots,
-            shared.identity,
-        )?;
+        let snapshots = shared.snapshots_in(&shared.data_dir.snapshots)?;
         Retention::new(SnapshotFiles::new(shared, snapshots), options)
             .run(Urgency::DiskFull, &false.into())?;
     }

@@ -28,7 +28,8 @@ pub fn renumber(data: &Path, node: u32) -> Result<()> {
         }
         info!("the logs of node {} are rewritten for node {node}", file.identity.node);
         let part = CopyRange { has_key: false, ..CopyRange::up_to(u64::MAX) };
-        copy_as(&Folder::open(data)?, data, part, new, Identity { node, ..file.identity }).map(drop)
+        let identity = Identity { node, ..file.identity };
+        copy_as(&Folder::open(data)?, data, part, new, identity, |_| Ok(())).map(drop)
     })
 }
 

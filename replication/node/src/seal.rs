@@ -91,7 +91,13 @@ impl Sealer {
 
     /// The sealer of a cluster member. All nodes share one key, so none may generate its own.
     pub fn open_shared(directory: &Path) -> Result<Sealer> {
-        Ok(Sealer::in_memory(read_shared_key(directory)?))
+        let key = read_shared_key(directory)?;
+        // An operator has copied the file here. If a power failure took it, the node could not start.
+        for path in [&directory.join(FILE_NAME), directory] {
+            let synced = File::open(path).and_then(|file| file.sync_all());
+            synced.with_context(|| format!("cannot sync {}", path.display()))?;
+        }
+        Ok(Sealer::in_memory(key))
     }
 
     /// A sealer whose key is not stored in a file.

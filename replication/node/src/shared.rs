@@ -4,9 +4,10 @@ use std::path::Path;
 use std::sync::Arc;
 
 use bus::{DataDir, Readers};
-use replication::Durability;
 use store::segment::Identity;
-use store::{Cursors, FrameCache, Lock, Runtime, Storage};
+use store::{
+    Cursors, Error, FrameCache, Lock, LogKind, ReadFrom, Reader, Runtime, Snapshots, Storage,
+};
 
 use crate::flags::Flags;
 use crate::pipeline::executed::ExecutedSlots;
@@ -23,7 +24,6 @@ pub(crate) struct Shared {
     pub(crate) cursors: Cursors,
     pub(crate) command_cache: FrameCache,
     pub(crate) event_cache: FrameCache,
-    pub(crate) durability: Durability,
     pub(crate) executed: ExecutedSlots,
     /// Held until the last clone is dropped.
     pub(crate) _locks: Arc<[Option<Lock>; 2]>,
@@ -41,6 +41,24 @@ impl Shared {
             node: self.executed.node(),
             slots: self.runtime.as_ref().and_then(|it| it.readers().ok()).map(Arc::new),
         }
+    }
+
+    /// The snapshots in a folder, which is created if it is missing.
+    pub(crate) fn snapshots_in(&self, folder: &Path) -> Result<Snapshots, Error> {
+        Snapshots::open(Arc::clone(&self.storage), folder, self.identity)
+    }
+
+    /// Reads the command log, whose newest frames come from its cache.
+    pub(crate) fn read_commands(
+        &self,
+        from: ReadFrom,
+        limit: u64,
+        verify: bool,
+    ) -> Result<Reader, Error> {
+        let cache = Some(self.command_cache.reader());
+        let storage = Arc::clone(&self.storage);
+        let log = &self.data_dir.log;
+        Reader::open_cached(cache, storage, log, LogKind::Commands, from, limit, verify)
     }
 
     pub(crate) fn runtime_warning(&self) -> Option<String> {

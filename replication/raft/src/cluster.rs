@@ -33,6 +33,7 @@
 
 use std::collections::BTreeMap;
 
+use protocol::command::SkipAllIds;
 use protocol::epoch::{Promote, PromotionCause};
 use protocol::random::Random;
 use protocol::record::encode;
@@ -132,6 +133,8 @@ pub struct Cluster {
     election: Election,
     proposal_queues: ProposalQueues,
     proposal_base: ProposalBase,
+    /// Whether the rules of the log have `SkipAllIds`.
+    can_skip_ids: bool,
     batch_delay: BatchDelay,
     pending_ready: Option<PendingReady>,
     /// Batches to forward to the leader in the next `advance`.
@@ -163,6 +166,7 @@ impl Cluster {
             election: Election::new(now.monotonic),
             proposal_queues: ProposalQueues::new(options.proposal_queue_bytes_max),
             proposal_base: ProposalBase::default(),
+            can_skip_ids: false,
             batch_delay: BatchDelay::default(),
             pending_ready: None,
             forwards: Vec::new(),
@@ -281,6 +285,7 @@ impl Cluster {
         let ProposalBase { has_commands, sequence, .. } = self.proposal_base()?;
         if !has_commands && sequence > 0 {
             self.propose_promotion(stamp)?;
+            self.propose_id_skip(stamp)?;
             if let Some(first) = self.options.first_command.clone() {
                 self.propose_entry(first, 1, stamp)?;
             }
@@ -303,6 +308,27 @@ impl Cluster {
             &Promote { envelope: Envelope::INTERNAL, epoch, cause, complete_until },
             &mut record,
         );
+        self.propose_entry(record, 1, stamp)
+    }
+
+    /// A history that follows the loss of every voter's state may lack commands whose ids clients have seen. So its first
+    /// command skips them, whichever leader proposes it: the other nodes may join before any command is due.
+    fn propose_id_skip(&mut self, stamp: u64) -> Result<(), Error> {
+        let HardStateFacts { history, former_history, founded_index, .. } =
+            *self.hard_state.facts();
+        let follows_loss = former_history != 0 && !is_epoch(history);
+        if !self.can_skip_ids || !follows_loss {
+            return Ok(());
+        }
+        let entries = self.entries()?;
+        if founded_index + 1 < entries.first_index()
+            || entries.end_of(founded_index)?.sequence < entries.log.tail().sequence
+        {
+            return Ok(());
+        }
+        let mut record = Vec::new();
+        let complete_until = Stamp(entries.log.tail().stamp);
+        encode(&SkipAllIds { envelope: Envelope::INTERNAL, complete_until }, &mut record);
         self.propose_entry(record, 1, stamp)
     }
 
@@ -550,16 +576,20 @@ impl Replication for Cluster {
         self.propose_removal(node);
     }
 
-    fn recover(&mut self, begins_epoch: bool) -> Result<(), Error> {
+    fn recover(&mut self) -> Result<(), Error> {
         if self.pending_ready.is_some() || self.leader().is_some() {
             return Ok(());
         }
-        let begun = self.begin_history(begins_epoch);
+        let begun = self.begin_history(true);
         self.record_if_fatal(begun)
     }
 
     fn set_election_timeout(&mut self, timeout: u64) {
         self.election.timeout.given_ns = timeout;
+    }
+
+    fn enable_id_skips(&mut self) {
+        self.can_skip_ids = true;
     }
 
     fn enable_batch_delay(&mut self) {

@@ -13,10 +13,7 @@ use store::frame::{FRAME_HEADER_LENGTH, FRAME_LENGTH_MAX};
 use store::recovery::Recovery;
 use store::segment::{Identity, LogKind, SEGMENT_BYTES, Tail};
 use store::writer::{Backing, Caching, LogOptions, Spares};
-use store::{
-    ClusterFacts, Durable, DurableFacts, Error, FrameCache, FrameFlags, FrameKind, FrameMeta,
-    Storage,
-};
+use store::{ClusterFacts, Durable, DurableFacts, Error, FrameCache, FrameMeta, Storage};
 
 use crate::clock::{ClockReading, Stamper};
 use crate::flush::{Durability, FACTS_INTERVAL, FlushThread, Flusher, FrameEnd, sync_period};
@@ -25,7 +22,7 @@ use crate::flush::{Durability, FACTS_INTERVAL, FlushThread, Flusher, FrameEnd, s
 const BUSY_TICK_NS: u64 = 100 * MILLISECOND_NS;
 /// After that second, a tick is logged at each multiple of this interval.
 const IDLE_TICK_NS: u64 = SECOND_NS;
-/// With [`Durability::Sync`] a tick waits until the log has been idle for this many sync durations, because
+/// In a cluster with [`Durability::Sync`] a tick waits until the log has been idle for this many sync durations, because
 /// an order that arrives meanwhile would have to wait for the tick's sync.
 const TICK_AFTER_SYNCS: u64 = 10;
 
@@ -226,7 +223,7 @@ impl CommandLog {
         let tail = self.writer.tail();
         assert!(count > 0 && !records.is_empty(), "a frame of commands has some");
         assert!(stamp >= tail.stamp, "log time would run backwards");
-        let meta = commands_after(tail.sequence, count, term, stamp);
+        let meta = FrameMeta::commands_after(tail.sequence, count, term, stamp);
         self.writer.append(&meta, records);
     }
 
@@ -234,7 +231,7 @@ impl CommandLog {
     pub(crate) fn append_tick(&mut self, term: u64, stamp: u64) {
         let tail = self.writer.tail();
         assert!(stamp >= tail.stamp, "log time would run backwards");
-        let meta = commands_after(tail.sequence, 1, term, stamp);
+        let meta = FrameMeta::commands_after(tail.sequence, 1, term, stamp);
         self.writer.append(&meta, &self.tick);
     }
 
@@ -292,16 +289,22 @@ impl CommandLog {
         self.flusher.store(synced, None)
     }
 
-    /// Writes what was appended; with `Durability::Sync` it is on disk then.
-    pub(crate) fn write(&mut self) -> Result<(), Error> {
-        if self.writer.unwritten_bytes() > 0 {
-            self.writer.write()?;
-            assert_eq!(self.writer.unwritten_bytes(), 0, "all is written, or it is an error");
-            self.flusher.note_written(FrameEnd::of(self.writer.tail()));
-            if self.durability == Durability::Sync {
-                self.sync_began = Some(self.now.monotonic);
-                self.flusher.sync()?;
-            }
+    /// Writes what was appended. Returns false if there was nothing.
+    pub(crate) fn write(&mut self) -> Result<bool, Error> {
+        if self.writer.unwritten_bytes() == 0 {
+            return Ok(false);
+        }
+        self.writer.write()?;
+        assert_eq!(self.writer.unwritten_bytes(), 0, "all is written, or it is an error");
+        self.flusher.note_written(FrameEnd::of(self.writer.tail()));
+        Ok(true)
+    }
+
+    /// Like [`CommandLog::write`]; with `Durability::Sync` the frames are on disk then.
+    pub(crate) fn persist(&mut self) -> Result<(), Error> {
+        if self.write()? && self.durability == Durability::Sync {
+            self.sync_began = Some(self.now.monotonic);
+            self.flusher.sync()?;
         }
         Ok(())
     }
@@ -332,20 +335,6 @@ pub(crate) fn begins_second(last_stamp: u64, stamp: u64) -> bool {
     last_stamp > 0 && stamp / SECOND_NS > last_stamp / SECOND_NS
 }
 
-/// The metadata of a frame with the next `count` commands.
-fn commands_after(sequence: u64, count: u32, term: u64, stamp: u64) -> FrameMeta {
-    FrameMeta {
-        kind: FrameKind::Commands,
-        flags: FrameFlags::ENDS_COMMAND,
-        count,
-        term,
-        first_sequence: sequence + 1,
-        last_sequence: sequence + u64::from(count),
-        stamp,
-        hash: 0,
-    }
-}
-
 /// Makes the command log durable on demand, whatever the durability.
 #[derive(Clone)]
 pub struct CommandLogSyncer {
@@ -354,6 +343,11 @@ pub struct CommandLogSyncer {
 }
 
 impl CommandLogSyncer {
+    /// Makes durable what was written of the command log.
+    pub fn sync(&self) -> Result<(), Error> {
+        self.flusher.sync().map(drop)
+    }
+
     /// Makes durable what was written of the command log, and stores how far it and the event log
     /// (`events_position`, synced by the caller) are on disk. Nothing to do for a log in memory.
     pub fn make_durable(&self, events_position: u64) -> Result<(), Error> {

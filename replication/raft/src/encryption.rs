@@ -12,7 +12,7 @@ use ring::rand::SystemRandom;
 use ring::signature::Ed25519KeyPair;
 use rustls::client::Resumption;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::crypto::ring::{default_provider, sign::any_eddsa_type};
+use rustls::crypto::ring::sign::any_eddsa_type;
 use rustls::crypto::{WebPkiSupportedAlgorithms, verify_tls13_signature_with_raw_key};
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::server::AlwaysResolvesServerRawPublicKeys;
@@ -38,7 +38,15 @@ protocol::text_enum! {
         Preferred = "preferred",
         /// There is no link to a node that has `Off`.
         Required = "required",
+        /// `Preferred`, until this node joins a cluster through a node that has `Required`. No hello says it.
+        Auto = "auto",
     }
+}
+
+impl Encryption {
+    /// The policies that a hello can announce.
+    pub const ANNOUNCED: [Encryption; 3] =
+        [Encryption::Off, Encryption::Preferred, Encryption::Required];
 }
 
 /// A node's TLS configuration, for the links that it dials and for those that it accepts.
@@ -57,7 +65,11 @@ impl TlsConfig {
     }
 
     fn with_key(pkcs8: &[u8]) -> Result<TlsConfig, Error> {
-        let provider = Arc::new(default_provider());
+        #[expect(
+            deprecated,
+            reason = "post-quantum key exchange would need a second, large C library"
+        )]
+        let provider = Arc::new(rustls::crypto::ring::default_provider());
         let key = any_eddsa_type(&pkcs8.into())?;
         let public = key.public_key().ok_or(Error::NoCertificatesPresented)?.to_vec();
         let key = Arc::new(CertifiedKey::new(vec![public.into()], key));

@@ -19,7 +19,8 @@ use raft::eraftpb::{ConfState, Entry, EntryType, HardState, Snapshot};
 use raft::{GetEntriesContext, RaftState, StorageError};
 use store::segment;
 use store::{
-    Error, Frame, FrameFlags, FrameKind, FrameMeta, LogKind, ReadFrom, Reader, Storage, Tail,
+    Error, Fields, Frame, FrameFlags, FrameKind, FrameMeta, LogKind, ReadFrom, Reader, Storage,
+    Tail,
 };
 use tracing::error;
 
@@ -367,18 +368,16 @@ fn meta_of(entry: &Entry, tail: &Tail) -> Option<FrameMeta> {
     if entry.data.is_empty() {
         return follows.then_some(meta);
     }
-    let context: &[u8; CONTEXT_LENGTH] = entry.context.first_chunk()?;
-    let (flags, rest) = context.split_first_chunk::<4>()?;
-    let (count, rest) = rest.split_first_chunk::<4>()?;
-    let (first_sequence, rest) = rest.split_first_chunk::<8>()?;
+    let mut context = Fields::new(&entry.context);
     meta.kind = FrameKind::Commands;
-    meta.flags = FrameFlags(u32::from_le_bytes(*flags) as u16);
-    meta.count = u32::from_le_bytes(*count);
-    meta.stamp = u64::from_le_bytes(rest.try_into().ok()?);
+    meta.flags = FrameFlags(context.u32()? as u16);
+    meta.count = context.u32()?;
+    let first_sequence = context.u64()?;
+    meta.stamp = context.u64()?;
     meta.last_sequence = tail.sequence.checked_add(u64::from(meta.count))?;
     let follows = follows
         && meta.count > 0
-        && u64::from_le_bytes(*first_sequence) == meta.first_sequence
+        && first_sequence == meta.first_sequence
         && meta.stamp >= tail.stamp
         && entry.data.len().is_multiple_of(16);
     follows.then_some(meta)

@@ -10,7 +10,7 @@ use store::writer::Syncer;
 use store::{ClusterFacts, Durable, DurableFacts, Error};
 
 protocol::text_enum! {
-    /// What a commit waits for. The control block stores the index of the variant.
+    /// What a response waits for. The control block stores the index of the variant.
     #[derive(Debug, Clone, Copy, PartialEq, Eq)]
     pub enum Durability {
         /// Nothing: the log survives the process, not the machine.
@@ -26,8 +26,8 @@ protocol::text_enum! {
 /// began waits for the next one to begin and to end.
 pub(crate) fn sync_period(durability: Durability, interval: Duration) -> Duration {
     match durability {
-        // The writer syncs by itself; only the durable position is left to store.
-        Durability::Sync => FACTS_INTERVAL,
+        // Only the durable position and a simulated market are left for this thread.
+        Durability::Sync => FACTS_INTERVAL.max(interval / 2),
         Durability::Memory | Durability::Async => interval / 2,
     }
 }

@@ -17,12 +17,7 @@ use std::collections::VecDeque;
 use std::fmt;
 use std::io::IoSlice;
 
-use protocol::rules::{
-    RULES_BNB, RULES_EPOCHS, RULES_FIX, RULES_FUTURES, RULES_JOINT_PRICES, RULES_LEADER_SLOT,
-    RULES_NO_TOUCH_FILLS, RULES_OPERATIONS, RULES_PRICE_MODELS, RULES_RECORDED_VOLUME,
-    RULES_SHORT_SALES, RULES_SOURCE_POSITION, RULES_STOCK_EXCHANGE, RULES_STOCK_OPERATIONS,
-    RULES_STRICT_FUTURES, RULES_SYNTHETIC_BOOK, RULES_TRADING_DAYS, RULES_VARIED_SIZES,
-};
+use protocol::rules::RULES_PREVIOUS_RELEASE;
 use protocol::{COMMAND_SCHEMA, EVENT_SCHEMA};
 use ring::hmac;
 use store::Fields;
@@ -33,35 +28,17 @@ use crate::encryption::{Channel, Encryption, TlsConfig, TlsSession};
 const MAGIC: [u8; 8] = *b"OUTCRYLK";
 /// The version of hellos, proofs and all other messages between nodes.
 const FORMAT: u32 = 1;
-/// The schemas of commands and events in a hello, each with the first version of the rules that needs them. An
-/// older build accepts only those that it knows, so a node sends the oldest that describe its log. Once the log
-/// has newer records, older builds must be kept out.
-const SCHEMAS: [(u32, [u64; 2]); 19] = [
+/// The schemas of commands and events in a hello, each with the first version of the rules that needs them. A build
+/// accepts only those that it knows, so the previous release is kept out once the log has newer rules.
+const SCHEMAS: [(u32, [u64; 2]); 3] = [
+    // The links of a standby, and a node of the previous release until it has opened its log.
     (0, [0x0bad_f552_d55f_e77d, 0x0a68_6262_cd8b_14d6]),
-    (RULES_OPERATIONS, [0x9e8a_2189_a386_f149, 0x3a40_fd0f_9462_b527]),
-    (RULES_BNB, [0x3772_c95c_2a61_0cbd, 0x8e0a_8b9e_3501_d6c8]),
-    (RULES_SYNTHETIC_BOOK, [0x0a7d_e642_a710_2b76, 0x2c42_97da_35a7_eb4a]),
-    (RULES_FIX, [0x7020_1dab_fb03_5604, 0x01b9_db43_647e_25fb]),
-    (RULES_FUTURES, [0x082d_900b_a1f0_651d, 0x34eb_73d3_b1b8_0cd9]),
-    // These two have no new records, but older builds cannot execute them.
-    (RULES_RECORDED_VOLUME, [!0x082d_900b_a1f0_651d, 0x34eb_73d3_b1b8_0cd9]),
-    (RULES_LEADER_SLOT, [!0x082d_900b_a1f0_651d, !0x34eb_73d3_b1b8_0cd9]),
-    (RULES_STRICT_FUTURES, [0xa9b2_ad2b_8e69_4020, 0x2614_615a_c039_3443]),
-    (RULES_PRICE_MODELS, [0x60d0_1e5e_e2d9_1ca8, 0x7a78_4fc8_24cf_02ac]),
-    (RULES_SOURCE_POSITION, [0x1200_dd60_a521_c202, 0xce30_891f_2090_a6cc]),
-    (RULES_NO_TOUCH_FILLS, [!0x1200_dd60_a521_c202, 0xce30_891f_2090_a6cc]),
-    (RULES_EPOCHS, [0x68cd_1546_4af6_ea52, 0xf6af_0639_a674_df35]),
-    (RULES_JOINT_PRICES, [!0x68cd_1546_4af6_ea52, 0xf6af_0639_a674_df35]),
-    (RULES_VARIED_SIZES, [!0x68cd_1546_4af6_ea52, !0xf6af_0639_a674_df35]),
-    (RULES_STOCK_EXCHANGE, [0x4d5f_9f68_d97c_08d7, 0xf85e_9b79_3c09_ccfb]),
-    (RULES_TRADING_DAYS, [0xdc34_e573_98f8_1592, 0x4a44_33fe_d644_37ee]),
-    (RULES_STOCK_OPERATIONS, [0x53aa_2e34_f290_30f0, 0x72cc_53c4_b0b0_a466]),
-    (RULES_SHORT_SALES, [COMMAND_SCHEMA, EVENT_SCHEMA]),
+    (RULES_PREVIOUS_RELEASE, [0x92c1_0711_e74f_f72f, 0x05b0_2abd_778c_ca66]),
+    (RULES_PREVIOUS_RELEASE + 1, [COMMAND_SCHEMA, EVENT_SCHEMA]),
 ];
 pub(crate) const HELLO_LENGTH: usize = 80;
 const PROOF_LENGTH: usize = 32;
-/// The last bytes of the nonce of a node that offers TLS. Older builds reject a change to any other field of a
-/// hello; these bytes they take as random, and include in their proofs.
+/// The last bytes of the nonce of a node that offers TLS.
 const OFFERS: [(Encryption, [u8; 8]); 2] =
     [(Encryption::Preferred, *b"TLS1.3:P"), (Encryption::Required, *b"TLS1.3:R")];
 
@@ -92,12 +69,10 @@ pub enum LinkRejection {
     OtherNumber,
     OtherKey,
     NotAccepted,
-    /// As `NotAccepted`, but the peer's old version could also be the reason.
-    NotAcceptedOrOld,
     UnknownName,
     /// The peer requires encryption, and this node has it off.
     EncryptionOffHere,
-    /// This node requires encryption, and the peer has it off or is too old for it.
+    /// This node requires encryption, and the peer has it off.
     EncryptionOffThere,
     TlsFailed,
     /// The peer has a link to another process with this node's number.
@@ -109,17 +84,16 @@ pub enum LinkRejection {
 impl LinkRejection {
     pub const fn as_str(self) -> &'static str {
         match self {
-            LinkRejection::OtherFormat => "it is not a node of this version: upgrade all of them",
+            LinkRejection::OtherFormat => {
+                "it is not a node of this release or the previous one: upgrade all nodes"
+            }
             LinkRejection::OtherCluster => {
                 "it is of another cluster: empty the folder that is to join"
             }
             LinkRejection::OtherNumber => "it has another number than the configuration says",
             LinkRejection::OtherKey => "it has another secret.key: copy that file",
             LinkRejection::NotAccepted => {
-                "it does not accept this node: compare secret.key and the configured nodes"
-            }
-            LinkRejection::NotAcceptedOrOld => {
-                "it does not accept this node: upgrade it, or compare secret.key and the configured nodes"
+                "it does not accept this node: compare secret.key and the configured nodes, or upgrade it"
             }
             LinkRejection::UnknownName => {
                 "its host name has no address: is it running? Else correct cluster.nodes"
@@ -129,7 +103,7 @@ impl LinkRejection {
             }
             LinkRejection::EncryptionOffThere => {
                 "it does not encrypt, and this node requires that: restart it with \
-                 cluster.encryption = \"preferred\", after an upgrade if it lacks that setting"
+                 cluster.encryption = \"preferred\""
             }
             LinkRejection::DuplicateHere => {
                 "it is linked to a duplicate of this node: stop the machine that was replaced, or correct cluster.node"
@@ -276,12 +250,7 @@ impl Handshake {
 
     /// The likely reason why the peer sent nothing more after our proof.
     pub(crate) fn reason_for_silence(&self) -> Option<LinkRejection> {
-        self.theirs.filter(|_| self.has_proved).map(|theirs| {
-            match self.ours.rules >= RULES_OPERATIONS && theirs.rules < self.ours.rules {
-                true => LinkRejection::NotAcceptedOrOld,
-                false => LinkRejection::NotAccepted,
-            }
-        })
+        self.has_proved.then_some(LinkRejection::NotAccepted)
     }
 
     /// The peer's hello, not yet authenticated.

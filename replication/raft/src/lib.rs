@@ -1,7 +1,7 @@
 //! The replicated command log: it stamps, numbers, persists and commits commands.
 //!
 //! [`Replication`] is the interface for both a single node and a cluster; callers do not know which they
-//! have. [`SingleNode`] always leads, and commits a frame when it is as durable as configured. This crate
+//! have. [`SingleNode`] always leads, and commits a frame when it is written. This crate
 //! does not interpret commands.
 //!
 //! | module | what it is |
@@ -179,6 +179,7 @@ pub enum LeadError {
 /// The command log as the rest of the node sees it.
 ///
 /// One thread drives it in a loop: `tick`, then all inputs (`link`, `step`, `propose`), then `advance`.
+/// Only a cluster implements the methods about links, leaders, members and read indexes.
 pub trait Replication: Send {
     /// The largest batch that one frame takes.
     fn payload_length_max(&self) -> usize;
@@ -201,21 +202,30 @@ pub trait Replication: Send {
     /// execution of its commands confirms it.
     fn propose(&mut self, records: &[u8], count: u32) -> Result<(), ProposeError>;
 
+    /// On a single node, keeps log time still until `SkipAllIds` is proposed. A tick could otherwise end an auction, whose
+    /// trades would get ids that were given out before.
+    fn hold_time_until_skip(&mut self) {}
+
+    /// Lets a cluster propose `SkipAllIds` after all voters have lost state. Call it if the rules have that command.
+    fn enable_id_skips(&mut self) {}
+
     /// Handles a message from another node, received over an authenticated link.
     fn step(&mut self, from: NodeId, message: &[u8]) -> Result<(), Error>;
 
     /// Reports that the link to another node is up or down.
-    fn link(&mut self, peer: NodeId, is_up: bool);
+    fn link(&mut self, _peer: NodeId, _is_up: bool) {}
 
     /// Transfers the leadership.
-    fn lead(&mut self, to: NodeId) -> Result<(), LeadError>;
+    fn lead(&mut self, _to: NodeId) -> Result<(), LeadError> {
+        Err(LeadError::NotLeader)
+    }
 
     /// Asks a leader to take a node out of the cluster. `members()` shows whether it did.
     fn remove(&mut self, _node: NodeId) {}
 
     /// After a lost majority: begins a new history from this node's log, in which it is the only voter.
-    /// Nodes without a leader follow it. With `begins_epoch`, which needs rules that have epochs, ids skip ahead.
-    fn recover(&mut self, _begins_epoch: bool) -> Result<(), Error> {
+    /// Nodes without a leader follow it. It is a new epoch, so ids skip ahead.
+    fn recover(&mut self) -> Result<(), Error> {
         Ok(())
     }
 
@@ -232,7 +242,7 @@ pub trait Replication: Send {
 
     /// Sends a read index request: how far is the log committed cluster-wide? The result appears in
     /// `status().read`. A higher id replaces a lower one. Retry if no result comes.
-    fn request_read_index(&mut self, request_id: u64);
+    fn request_read_index(&mut self, _request_id: u64) {}
 
     /// Writes, commits and emits messages, in the order that Raft's safety requires.
     fn advance(&mut self, send: &mut dyn FnMut(NodeId, &[u8])) -> Result<(), Error>;
@@ -240,7 +250,9 @@ pub trait Replication: Send {
     fn status(&self) -> Status;
 
     /// All nodes that belong to the cluster or are linked, by number. For status output, not for each iteration.
-    fn members(&self) -> Vec<MemberStatus>;
+    fn members(&self) -> Vec<MemberStatus> {
+        Vec::new()
+    }
 
     /// The log is on disk up to here.
     fn durable_position(&self) -> u64;

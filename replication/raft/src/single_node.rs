@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use protocol::command::Tick;
+use protocol::command::{SkipAllIds, Tick};
 use protocol::{Records, Stamp};
 use store::recovery::Recovery;
 use store::{Error, Storage};
@@ -11,25 +11,22 @@ use store::{Error, Storage};
 use crate::clock::ClockReading;
 use crate::command_log::{CommandLog, CommandLogOptions, CommandLogSyncer, begins_second};
 use crate::flush::FrameEnd;
-use crate::{
-    ElectionStatus, LeadError, Leadership, MemberStatus, NodeId, ProposeError, ReadIndex,
-    Replication, Status,
-};
+use crate::{ElectionStatus, Leadership, NodeId, ProposeError, ReadIndex, Replication, Status};
 
 /// No election has been held.
 pub(crate) const TERM: u64 = 0;
 
-/// **Invariants:** `committed ≤ written ≤ appended`; with `Durability::Sync` also
-/// `committed ≤ durable`.
+/// **Invariants:** `committed ≤ written ≤ appended`. With `Durability::Sync`, the caller shows the effects of a command only
+/// after [`CommandLogSyncer::sync`].
 pub struct SingleNode {
     pub(crate) log: CommandLog,
     node: NodeId,
     uncommitted_bytes_max: u64,
     committed: FrameEnd,
-    /// The id of the last read index request. A single node completes it at once.
-    read_id: u64,
     /// Log time, if it follows a recording.
     recorded: Option<u64>,
+    /// Log time stands still until ids have skipped ahead.
+    awaits_skip: bool,
 }
 
 impl SingleNode {
@@ -52,8 +49,8 @@ impl SingleNode {
             node: NodeId(options.identity.node),
             uncommitted_bytes_max: options.uncommitted_bytes_max,
             committed: FrameEnd::of(&recovery.tail),
-            read_id: 0,
             recorded: None,
+            awaits_skip: false,
         };
         Ok((single_node, recovery))
     }
@@ -102,6 +99,7 @@ impl Replication for SingleNode {
     fn tick(&mut self, now: ClockReading) -> Result<(), Error> {
         self.log.set_time(now)?;
         if self.recorded.is_none()
+            && !self.awaits_skip
             && let Some(stamp) = self.log.stamp_tick(self.log.tail().stamp)
         {
             self.log.append_tick(TERM, stamp);
@@ -119,6 +117,11 @@ impl Replication for SingleNode {
         if uncommitted > self.uncommitted_bytes_max {
             return Err(ProposeError::Full);
         }
+        if self.awaits_skip {
+            self.awaits_skip = !Records::new(records).flatten().any(|view| view.is::<SkipAllIds>());
+            self.log.append_commands(records, count, TERM, tail.stamp);
+            return Ok(());
+        }
         if let Some(stamp) = self.recorded {
             self.recorded = Some(self.append_recorded(records, stamp));
             return Ok(());
@@ -131,19 +134,13 @@ impl Replication for SingleNode {
         Ok(())
     }
 
+    fn hold_time_until_skip(&mut self) {
+        self.awaits_skip = true;
+    }
+
     /// A single node receives no messages.
     fn step(&mut self, _: NodeId, _: &[u8]) -> Result<(), Error> {
         Ok(())
-    }
-
-    fn link(&mut self, _: NodeId, _: bool) {}
-
-    fn lead(&mut self, to: NodeId) -> Result<(), LeadError> {
-        if to == self.node { Ok(()) } else { Err(LeadError::NoVoter) }
-    }
-
-    fn request_read_index(&mut self, read_id: u64) {
-        self.read_id = read_id;
     }
 
     fn advance(&mut self, _: &mut dyn FnMut(NodeId, &[u8])) -> Result<(), Error> {
@@ -169,24 +166,10 @@ impl Replication for SingleNode {
             first_index: 0,
             is_damaged: false,
             is_catching_up: false,
-            read: ReadIndex { request_id: self.read_id, sequence: committed.sequence },
+            read: ReadIndex::default(),
             election: ElectionStatus::default(),
             clock_steps: self.log.clock_steps(),
         }
-    }
-
-    fn members(&self) -> Vec<MemberStatus> {
-        let matched_index = Some(self.log.tail().index);
-        let (node, rejection) = (self.node, None);
-        vec![MemberStatus {
-            node,
-            has_vote: true,
-            is_linked: true,
-            matched_index,
-            rejection,
-            has_other_history: false,
-            successor_epoch: None,
-        }]
     }
 
     fn durable_position(&self) -> u64 {

@@ -5,7 +5,7 @@ use store::frame::{ParseOutcome, parse};
 
 use crate::clock::ClockReading;
 use crate::single_node::{SingleNode, TERM};
-use crate::{LeadError, MemberStatus, NodeId, ProposeError, Replication, Status};
+use crate::{NodeId, ProposeError, Replication, Status};
 
 const DOES_NOT_FOLLOW: &str = "the primary has sent a frame that does not continue this log: this is a bug; \
                                the data folder is intact";
@@ -79,26 +79,12 @@ impl Replication for StandbyLog {
         Ok(())
     }
 
-    fn link(&mut self, _: NodeId, _: bool) {}
-
-    fn lead(&mut self, to: NodeId) -> Result<(), LeadError> {
-        self.node.lead(to)
-    }
-
-    fn request_read_index(&mut self, request_id: u64) {
-        self.node.request_read_index(request_id);
-    }
-
     fn advance(&mut self, send: &mut dyn FnMut(NodeId, &[u8])) -> Result<(), Error> {
         self.node.advance(send)
     }
 
     fn status(&self) -> Status {
         self.node.status()
-    }
-
-    fn members(&self) -> Vec<MemberStatus> {
-        self.node.members()
     }
 
     fn durable_position(&self) -> u64 {

@@ -26,6 +26,7 @@ use std::os::fd::AsFd;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use protocol::rules::RULES_PREVIOUS_RELEASE;
 use ring::rand::{SecureRandom, SystemRandom};
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::io::Errno;
@@ -180,6 +181,24 @@ impl Transport {
         self.options.cluster
     }
 
+    /// The policy for new links.
+    pub fn encryption(&self) -> Encryption {
+        match self.options.encryption {
+            Encryption::Auto => Encryption::Preferred,
+            policy => policy,
+        }
+    }
+
+    /// Changes the policy, and closes the links that it does not allow.
+    pub fn set_encryption(&mut self, policy: Encryption) {
+        self.options.encryption = policy;
+        if policy == Encryption::Required {
+            for link in self.peers.iter_mut().filter_map(|peer| peer.link.as_mut()) {
+                link.is_closed |= !link.channel.is_encrypted();
+            }
+        }
+    }
+
     /// Why there is no link to that node, as far as it can be known.
     pub fn rejection(&self, node: NodeId) -> Option<LinkRejection> {
         let peer = self.peers.iter().find(|peer| peer.node == node)?;
@@ -314,15 +333,17 @@ impl Transport {
     }
 
     fn greet(&mut self, stream: TcpStream, dialled: Option<NodeId>, now: Instant) {
-        let TransportOptions { node, cluster, ref key, encryption, .. } = self.options;
+        let TransportOptions { node, cluster, ref key, .. } = self.options;
         let mut nonce = [0; 32];
         let is_ready = self.random.fill(&mut nonce).is_ok()
             && stream.set_nonblocking(true).is_ok()
             && stream.set_nodelay(true).is_ok();
         if is_ready {
             let side = if dialled.is_some() { Side::Dials } else { Side::Accepts };
-            let hello = Hello { node, cluster, nonce, rules: self.rules };
-            let hello = hello.with_encryption(encryption);
+            // Even with an older log, releases before the previous one must not get a link.
+            let rules = self.rules.max(RULES_PREVIOUS_RELEASE);
+            let hello = Hello { node, cluster, nonce, rules };
+            let hello = hello.with_encryption(self.encryption());
             let handshake = Handshake::new(side, key.clone(), self.tls.clone(), hello);
             self.pending_links.push(PendingLink { stream, dialled, since: now, handshake });
         }
@@ -337,9 +358,14 @@ impl Transport {
         take: &mut impl FnMut(NodeId, LinkEvent<'_>) -> Result<(), E>,
     ) -> Result<(), E> {
         assert_ne!(theirs.node, self.options.node, "a node has no link to itself");
-        let cluster = &mut self.options.cluster;
-        *cluster = if *cluster == 0 { theirs.cluster } else { *cluster };
-        let is_ours = theirs.cluster == *cluster || theirs.cluster == 0;
+        if self.options.cluster == 0 && theirs.cluster != 0 {
+            self.join_cluster_of(theirs);
+        }
+        // Its handshake may have begun before this node required encryption.
+        if self.encryption() == Encryption::Required && !pending.handshake.is_encrypted() {
+            return Ok(());
+        }
+        let is_ours = theirs.cluster == self.options.cluster || theirs.cluster == 0;
         let peer = self.peers.iter_mut().find(|peer| peer.node == theirs.node);
         let Some(peer) = peer.filter(|_| is_ours) else { return Ok(()) };
         let mut link = Link::new(pending.stream, pending.handshake.into_channel(), now);
@@ -352,6 +378,14 @@ impl Transport {
         take(peer.node, LinkEvent::Linked)?;
         // Messages that were read together with the proof would not end a wait.
         peer.receive(now, &mut self.chunk, take)
+    }
+
+    fn join_cluster_of(&mut self, theirs: &Hello) {
+        self.options.cluster = theirs.cluster;
+        let requires_encryption = *theirs == theirs.with_encryption(Encryption::Required);
+        if requires_encryption && self.options.encryption == Encryption::Auto {
+            self.set_encryption(Encryption::Required);
+        }
     }
 
     fn give_up(&mut self, pending: &PendingLink, rejection: Option<LinkRejection>, now: Instant) {

@@ -1,6 +1,7 @@
 //! The reporter's interface to a database: reading rows, and writing them atomically.
 
 use crate::error::Error;
+use crate::pacer::Pacer;
 use crate::tables::Table;
 use crate::value::{Row, Value};
 
@@ -36,4 +37,47 @@ pub(crate) trait Database {
 
     /// Makes all that was written since `begin` durable and visible at once.
     fn commit(&mut self) -> Result<(), Error>;
+}
+
+impl dyn Database + '_ {
+    /// Returns what `parse` makes of each row that matches the condition `only`.
+    pub(crate) fn rows<T>(
+        &mut self,
+        table: &'static Table,
+        only: &str,
+        parse: impl Fn(Row<'_>) -> Option<T>,
+    ) -> Result<Vec<T>, Error> {
+        let mut rows = Vec::new();
+        self.read(table, only, &mut |row| parse(row).map(|value| rows.push(value)))?;
+        Ok(rows)
+    }
+}
+
+/// Writes the tables of one batch, within a transaction that has begun.
+pub(crate) struct BatchWriter<'a> {
+    pub(crate) database: &'a mut dyn Database,
+    /// Without one, the rows are written at full speed.
+    pub(crate) pacer: Option<&'a mut Pacer>,
+}
+
+impl BatchWriter<'_> {
+    /// Writes one row for each item. `put_row` passes the row on and does not return it, so that its values may
+    /// borrow temporary texts.
+    pub(crate) fn write<T>(
+        &mut self,
+        table: &'static Table,
+        items: impl IntoIterator<Item = T>,
+        mut put_row: impl FnMut(T, &mut Put<'_>) -> Result<(), Error>,
+    ) -> Result<(), Error> {
+        let mut items = items.into_iter();
+        self.database.write(table, &mut |put| {
+            for item in &mut items {
+                if let Some(pacer) = &mut self.pacer {
+                    pacer.step();
+                }
+                put_row(item, put)?;
+            }
+            Ok(())
+        })
+    }
 }

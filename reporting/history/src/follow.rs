@@ -16,7 +16,7 @@ use crate::buffer::TableBuffer;
 use crate::database::Database;
 use crate::error::Error;
 use crate::initial_state::InitialState;
-use crate::pacer::{Paced, Pacer};
+use crate::pacer::Pacer;
 use crate::rejected::CommandReader;
 use crate::save::{self, Progress};
 use crate::target::Target;
@@ -248,7 +248,7 @@ impl LogFollower<'_> {
         commands.fill(&mut buffer.rejections, &buffer.names, sequence)?;
         let next = Progress { sequence, hash, stamp: buffer.stamp, ..*progress };
         let (from, rows) = ((!*is_empty).then_some(progress.sequence), buffer.len());
-        save::write(buffer, &mut Paced { database, pacer: &mut self.pacer }, from, &next)?;
+        save::write(buffer, database, Some(&mut self.pacer), from, &next)?;
         self.rows += rows as u64;
         (*progress, *is_empty) = (next, false);
         let positions = (reader.position(), commands.position());
@@ -313,7 +313,7 @@ impl ReportState {
         let reader = EventReader::after(&source.readers, cursor);
         let reader = reader.map_err(|error| Error::Log(error.into()))?;
         let commands = CommandReader::from(&source.readers, sequence + 1)?;
-        save::write(&mut buffer, database, None, &progress)?;
+        save::write(&mut buffer, database, None, None, &progress)?;
         Ok(ReportState { buffer, reader, commands, progress, is_empty: false })
     }
 }

@@ -8,11 +8,11 @@ use protocol::{
 };
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::database::Database;
+use crate::database::{BatchWriter, Database};
 use crate::error::Error;
 use crate::names::{Ids, Names};
 use crate::row_cache::RowCache;
-use crate::rows::{CommandPosition, reason_text};
+use crate::rows::{CommandPosition, reason_name};
 use crate::tables::*;
 use crate::value::{Row, Value, quoted, unless_zero};
 
@@ -161,7 +161,7 @@ impl FuturesRows {
             Event::AlgoChanged(it) => {
                 if let Some(algo) = self.algos.change(it.algo) {
                     (algo.status, algo.order, algo.updated) = (it.status, it.order, stamp);
-                    algo.rejection = Some(it.reason).filter(|_| it.status == AlgoStatus::Rejected);
+                    algo.rejection = (it.status == AlgoStatus::Rejected).then_some(it.reason);
                 }
             }
             _ => {}
@@ -215,70 +215,41 @@ impl FuturesRows {
     pub(crate) fn write(
         &mut self,
         names: &Names,
-        database: &mut dyn Database,
+        batch: &mut BatchWriter<'_>,
     ) -> Result<(), Error> {
-        let FuturesRows {
-            contracts,
-            positions,
-            marks,
-            algos,
-            changes,
-            liquidations,
-            mark_changes,
-            ..
-        } = self;
-        database.write(&CONTRACTS, &mut |put| {
-            contracts.changed().try_for_each(|(id, (name, wallet))| {
-                put(&[names.symbol(id).into(), name.into(), names.asset(*wallet).into()])
-            })
+        batch.write(&CONTRACTS, self.contracts.changed(), |(id, (name, wallet)), put| {
+            put(&[names.symbol(id).into(), name.into(), names.asset(*wallet).into()])
         })?;
-        database.write(&POSITIONS, &mut |put| {
-            positions.changed().try_for_each(|((account, id, side), (it, updated))| {
-                put(&[
-                    names.account(account).into(),
-                    names.symbol(id).into(),
-                    side.as_str().into(),
-                    it.quantity.into(),
-                    it.cost.into(),
-                    it.entry_price().into(),
-                    it.wallet.into(),
-                    it.realised_total.into(),
-                    (*updated).into(),
-                ])
-            })
+        let positions = self.positions.changed();
+        batch.write(&POSITIONS, positions, |((account, id, side), (it, updated)), put| {
+            put(&[
+                names.account(account).into(),
+                names.symbol(id).into(),
+                side.as_str().into(),
+                it.quantity.into(),
+                it.cost.into(),
+                it.entry_price().into(),
+                it.wallet.into(),
+                it.realised_total.into(),
+                (*updated).into(),
+            ])
         })?;
-        database.write(&MARK_PRICES, &mut |put| {
-            marks.changed().try_for_each(|((id, opened), it)| {
-                let (symbol, rate) =
-                    (names.symbol(id).into(), Value::Amount(it.funding_rate.into()));
-                put(&[symbol, opened.into(), it.mark.into(), it.index.into(), rate, it.time.into()])
-            })
+        batch.write(&MARK_PRICES, self.marks.changed(), |((id, opened), it), put| {
+            let symbol = names.symbol(id).into();
+            let rate = Value::Amount(it.funding_rate.into());
+            put(&[symbol, opened.into(), it.mark.into(), it.index.into(), rate, it.time.into()])
         })?;
-        database.write(&MARK_CHANGES, &mut |put| {
-            mark_changes.iter().try_for_each(|&(it, sequence, number)| {
-                put(&[
-                    names.symbol(it.instrument).into(),
-                    sequence.0.into(),
-                    number.into(),
-                    it.mark.into(),
-                    it.time.into(),
-                ])
-            })
+        batch.write(&MARK_CHANGES, &self.mark_changes, |&(it, sequence, number), put| {
+            let symbol = names.symbol(it.instrument).into();
+            put(&[symbol, sequence.0.into(), number.into(), it.mark.into(), it.time.into()])
         })?;
-        database.write(&ALGO_ORDERS, &mut |put| {
-            algos.changed().try_for_each(|(id, algo)| {
-                put(&algo.row(id, names, algo.rejection.map(reason_text).as_deref()))
-            })
+        batch.write(&ALGO_ORDERS, self.algos.changed(), |(id, algo), put| {
+            put(&algo.row(id, names, algo.rejection.map(reason_name).as_deref()))
         })?;
-        database.write(&POSITION_CHANGES, &mut |put| {
-            changes.iter().try_for_each(|it| put(&it.row(names)))
-        })?;
-        database.write(&FUNDING, &mut |put| {
-            changes.iter().filter_map(|it| it.funding_row(names)).try_for_each(|row| put(&row))
-        })?;
-        database.write(&LIQUIDATIONS, &mut |put| {
-            liquidations.iter().try_for_each(|it| put(&it.row(names)))
-        })
+        batch.write(&POSITION_CHANGES, &self.changes, |change, put| put(&change.row(names)))?;
+        let funding = self.changes.iter().filter_map(|change| change.funding_row(names));
+        batch.write(&FUNDING, funding, |row, put| put(&row))?;
+        batch.write(&LIQUIDATIONS, &self.liquidations, |it, put| put(&it.row(names)))
     }
 
     pub(crate) fn mark_written(&mut self) {

@@ -7,11 +7,6 @@ use platform::cpu_quota::CpuQuota;
 use platform::cpu_time;
 use store::{CursorKind, CursorsReader};
 
-use crate::database::{Database, Put};
-use crate::error::Error;
-use crate::tables::Table;
-use crate::value::Row;
-
 /// The load is measured over this time.
 const WINDOW: Duration = Duration::from_millis(250);
 /// With fewer commands a second, the reporter needs little time, and other programs are what keeps a machine busy.
@@ -118,52 +113,6 @@ impl Pacer {
             thread::sleep(PAUSE_MAX.min(work * (100 - self.share_percent) / self.share_percent));
         }
         self.slice_began = Instant::now();
-    }
-}
-
-/// A database whose rows are written at the pacer's speed.
-pub(crate) struct Paced<'a> {
-    pub(crate) database: &'a mut dyn Database,
-    pub(crate) pacer: &'a mut Pacer,
-}
-
-impl Database for Paced<'_> {
-    fn name(&self) -> &str {
-        self.database.name()
-    }
-
-    fn prepare(&mut self) -> Result<(), Error> {
-        self.database.prepare()
-    }
-
-    fn read(
-        &mut self,
-        table: &'static Table,
-        only: &str,
-        callback: &mut dyn FnMut(Row<'_>) -> Option<()>,
-    ) -> Result<(), Error> {
-        self.database.read(table, only, callback)
-    }
-
-    fn begin(&mut self, from: Option<u64>) -> Result<(), Error> {
-        self.database.begin(from)
-    }
-
-    fn write(
-        &mut self,
-        table: &'static Table,
-        fill: &mut dyn FnMut(&mut Put<'_>) -> Result<(), Error>,
-    ) -> Result<(), Error> {
-        self.database.write(table, &mut |put| {
-            fill(&mut |row| {
-                self.pacer.step();
-                put(row)
-            })
-        })
-    }
-
-    fn commit(&mut self) -> Result<(), Error> {
-        self.database.commit()
     }
 }
 

@@ -26,8 +26,17 @@ pub(crate) struct CommandPosition {
 }
 
 /// The reason's name in docs/internals/rules.md.
-pub(crate) fn reason_text(reason: RejectReason) -> String {
+pub(crate) fn reason_name(reason: RejectReason) -> String {
     format!("{reason:?}")
+}
+
+pub(crate) fn parse_reason(name: &str) -> Option<RejectReason> {
+    RejectReason::ALL.iter().copied().find(|reason| reason_name(*reason) == name)
+}
+
+/// The text for people of a stored reason. One that a newer version has stored keeps its name.
+pub(crate) fn reason_text(name: &str) -> &str {
+    parse_reason(name).map_or(name, |reason| reason.text())
 }
 
 pub(crate) fn order<'a>(

@@ -10,14 +10,15 @@ use protocol::futures::{ContractTerms, OrderSource, PositionSide};
 use protocol::{
     AccountId, AlgoId, CloseReason, InstrumentId, InstrumentStatus, OrderId, OrderKind,
     OrderListId, OrderListKind, OrderStatus, PegPrice, PreventedMatchId, Price, Quantity,
-    RejectReason, ShortSale, Side, Stamp, StpMode, TimeInForce, TradeId,
+    ShortSale, Side, Stamp, StpMode, TimeInForce, TradeId,
 };
 
 use crate::buffer::{INTERVALS, TableBuffer};
-use crate::database::Database;
+use crate::database::{BatchWriter, Database};
 use crate::error::Error;
 use crate::names::Ids;
-use crate::rows::{self, Day, FuturesDay, Instrument, List, Money, Prices, reason_text};
+use crate::pacer::Pacer;
+use crate::rows::{self, Day, FuturesDay, Instrument, List, Money, Prices, reason_name};
 use crate::tables::*;
 use crate::value::{Row, unless_zero};
 
@@ -44,42 +45,41 @@ impl Progress {
 
 /// The tables' progress, or `None` if nothing was ever written to them.
 pub(crate) fn progress(database: &mut dyn Database) -> Result<Option<Progress>, Error> {
-    let mut found = None;
-    database.read(&PROGRESS, "", &mut |row| {
-        found = Some(Progress {
+    let mut found = database.rows(&PROGRESS, "", |row| {
+        Some(Progress {
             log_id: u128::from_str_radix(row.text("log_id")?, 16).ok()?,
             first_sequence: row.integer("first_sequence")?,
             sequence: row.integer("sequence")?,
             hash: u64::from_str_radix(row.text("hash")?, 16).ok()?,
             stamp: Stamp(row.integer("time")?),
-        });
-        Some(())
+        })
     })?;
-    Ok(found)
+    Ok(found.pop())
 }
 
 /// Writes all changes and the new progress in one transaction.
 pub(crate) fn write(
     buffer: &mut TableBuffer,
     database: &mut dyn Database,
+    pacer: Option<&mut Pacer>,
     from: Option<u64>,
     to: &Progress,
 ) -> Result<(), Error> {
     database.begin(from)?;
-    write_changed(buffer, database)?;
-    write_new(buffer, database)?;
-    buffer.futures.write(&buffer.names, database)?;
-    buffer.short_sales.write(&buffer.names, database)?;
-    buffer.trading_days.write(&buffer.names, database)?;
-    let (log_id, hash) = (format!("{:032x}", to.log_id), format!("{:016x}", to.hash));
-    database.write(&PROGRESS, &mut |put| {
+    let batch = &mut BatchWriter { database, pacer };
+    write_changed(buffer, batch)?;
+    write_new(buffer, batch)?;
+    buffer.futures.write(&buffer.names, batch)?;
+    buffer.short_sales.write(&buffer.names, batch)?;
+    buffer.trading_days.write(&buffer.names, batch)?;
+    batch.write(&PROGRESS, [to], |progress, put| {
         put(&[
-            log_id.as_str().into(),
+            format!("{:032x}", progress.log_id).as_str().into(),
             SCHEMA_VERSION.into(),
-            to.first_sequence.into(),
-            to.sequence.into(),
-            hash.as_str().into(),
-            to.stamp.into(),
+            progress.first_sequence.into(),
+            progress.sequence.into(),
+            format!("{:016x}", progress.hash).as_str().into(),
+            progress.stamp.into(),
         ])
     })?;
     database.commit()?;
@@ -87,101 +87,56 @@ pub(crate) fn write(
     Ok(())
 }
 
-fn write_changed(buffer: &mut TableBuffer, database: &mut dyn Database) -> Result<(), Error> {
-    let TableBuffer {
-        names,
-        orders,
-        lists,
-        balances,
-        instruments,
-        accounts,
-        assets,
-        days,
-        reasons,
-        bars,
-        ..
-    } = buffer;
-    database.write(&ASSETS, &mut |put| {
-        assets.changed().try_for_each(|(id, ())| put(&[names.asset(id).into(), id.0.into()]))
+fn write_changed(buffer: &mut TableBuffer, batch: &mut BatchWriter<'_>) -> Result<(), Error> {
+    let names = &buffer.names;
+    batch.write(&ASSETS, buffer.assets.changed(), |(id, ()), put| {
+        put(&[names.asset(id).into(), id.0.into()])
     })?;
-    database.write(&INSTRUMENTS, &mut |put| {
-        instruments.changed().try_for_each(|(id, instrument)| put(&instrument.row(id)))
-    })?;
-    database.write(&ACCOUNTS, &mut |put| {
-        let mut rows = accounts.changed();
-        rows.try_for_each(|(_, (event, created, updated))| {
-            put(&rows::account(event, *created, *updated))
-        })
+    batch.write(&INSTRUMENTS, buffer.instruments.changed(), |(id, it), put| put(&it.row(id)))?;
+    batch.write(&ACCOUNTS, buffer.accounts.changed(), |(_, (event, created, updated)), put| {
+        put(&rows::account(event, *created, *updated))
     })?;
     for (table, is_stored) in [(&ORDERS, true), (&NEW_ORDERS, false)] {
-        database.write(table, &mut |put| {
-            orders.changed_where_stored(is_stored).try_for_each(|order| {
-                let rejection = order.refusal.map(reason_text).unwrap_or_default();
-                let expire_date = unless_zero(order.details().expire_date).map(day_text);
-                put(&rows::order(order, names, &rejection, expire_date.as_deref()))
-            })
+        batch.write(table, buffer.orders.changed_where_stored(is_stored), |order, put| {
+            let rejection = order.refusal.map(reason_name).unwrap_or_default();
+            let expire_date = unless_zero(order.details().expire_date).map(day_text);
+            put(&rows::order(order, names, &rejection, expire_date.as_deref()))
         })?;
     }
-    database.write(&ORDER_LISTS, &mut |put| {
-        lists.changed().try_for_each(|(_, list)| put(&list.row(names)))
+    batch.write(&ORDER_LISTS, buffer.lists.changed(), |(_, list), put| put(&list.row(names)))?;
+    batch.write(&BALANCES, buffer.balances.changed(), |(key, balance), put| {
+        put(&rows::balance(key, balance, names))
     })?;
-    database.write(&BALANCES, &mut |put| {
-        balances.changed().try_for_each(|(key, balance)| put(&rows::balance(key, balance, names)))
+    batch.write(&CANDLES, buffer.bars.changed(), |((id, interval, _), bar), put| {
+        put(&rows::candle((id, interval), bar, names))
     })?;
-    database.write(&CANDLES, &mut |put| {
-        let mut rows = bars.changed();
-        rows.try_for_each(|((id, interval, _), bar)| put(&rows::candle((id, interval), bar, names)))
+    let mut last = (u64::MAX, String::new());
+    batch.write(&DAILY, buffer.days.changed(), |((day, account, instrument), totals), put| {
+        if last.0 != day {
+            last = (day, day_text(day));
+        }
+        put(&totals.row(&last.1, (account, instrument), names))
     })?;
-    database.write(&DAILY, &mut |put| {
-        let mut last = (u64::MAX, String::new());
-        days.changed().try_for_each(|((day, account, instrument), it)| {
-            if last.0 != day {
-                last = (day, day_text(day));
-            }
-            put(&it.row(&last.1, (account, instrument), names))
-        })
-    })?;
-    database.write(&DAILY_REJECTIONS, &mut |put| {
-        reasons.changed().try_for_each(|((day, reason), count)| {
-            put(&[
-                day_text(day).as_str().into(),
-                reason_text(reason).as_str().into(),
-                (*count).into(),
-            ])
-        })
+    batch.write(&DAILY_REJECTIONS, buffer.reasons.changed(), |((day, reason), &count), put| {
+        put(&[day_text(day).as_str().into(), reason_name(reason).as_str().into(), count.into()])
     })
 }
 
-fn write_new(buffer: &mut TableBuffer, database: &mut dyn Database) -> Result<(), Error> {
-    let TableBuffer { names, executions, trades, ledger, transfers, rejections, .. } = buffer;
-    let (prevented, amendments) = (&buffer.prevented, &buffer.amendments);
+fn write_new(buffer: &mut TableBuffer, batch: &mut BatchWriter<'_>) -> Result<(), Error> {
     // In the order of their keys, rows go to the same page in turn. The sort is stable, so ids keep rising.
-    trades.sort_by_cached_key(|(trade, _)| trade.instrument);
-    executions.sort_by_cached_key(|fill| (fill.event.account, fill.event.instrument));
-    ledger.sort_by_cached_key(|entry| (entry.account, entry.asset));
-    database.write(&TRADES, &mut |put| {
-        trades.iter().try_for_each(|(it, at)| put(&rows::trade(it, *at, names)))
+    buffer.trades.sort_by_cached_key(|(trade, _)| trade.instrument);
+    buffer.executions.sort_by_cached_key(|fill| (fill.event.account, fill.event.instrument));
+    buffer.ledger.sort_by_cached_key(|entry| (entry.account, entry.asset));
+    let TableBuffer { names, transfers, rejections, prevented, amendments, .. } = &*buffer;
+    batch.write(&TRADES, &buffer.trades, |(it, at), put| put(&rows::trade(it, *at, names)))?;
+    batch.write(&EXECUTIONS, &buffer.executions, |fill, put| put(&fill.row(names)))?;
+    batch.write(&LEDGER, &buffer.ledger, |entry, put| put(&entry.row(names)))?;
+    batch.write(&TRANSFERS, transfers, |(it, at), put| put(&rows::transfer(it, *at, names)))?;
+    batch.write(&REJECTIONS, rejections, |it, put| put(&it.row(&reason_name(it.reason))))?;
+    batch.write(&PREVENTED_MATCHES, prevented, |(it, at), put| {
+        put(&rows::prevented(it, *at, names))
     })?;
-    database
-        .write(&EXECUTIONS, &mut |put| executions.iter().try_for_each(|it| put(&it.row(names))))?;
-    database
-        .write(&LEDGER, &mut |put| ledger.iter().try_for_each(|entry| put(&entry.row(names))))?;
-    database.write(&TRANSFERS, &mut |put| {
-        transfers.iter().try_for_each(|(it, at)| put(&rows::transfer(it, *at, names)))
-    })?;
-    database.write(&REJECTIONS, &mut |put| {
-        rejections.iter().try_for_each(|it| put(&it.row(&reason_text(it.reason))))
-    })?;
-    database.write(&PREVENTED_MATCHES, &mut |put| {
-        prevented.iter().try_for_each(|(it, at)| put(&rows::prevented(it, *at, names)))
-    })?;
-    database.write(&AMENDMENTS, &mut |put| {
-        amendments.iter().try_for_each(|(it, at)| put(&rows::amendment(it, *at, names)))
-    })
-}
-
-fn reason(text: &str) -> Option<RejectReason> {
-    RejectReason::ALL.iter().copied().find(|reason| reason_text(*reason) == text)
+    batch.write(&AMENDMENTS, amendments, |(it, at), put| put(&rows::amendment(it, *at, names)))
 }
 
 /// Loads the state that the events after `progress` build on.
@@ -300,7 +255,9 @@ fn load_running(
     })?;
     database.read(&DAILY_REJECTIONS, &open_days, &mut |row| {
         let date = parse_day(row.text("day")?)?;
-        buffer.reasons.load((date, reason(row.text("reason")?)?), row.integer("count")?);
+        buffer
+            .reasons
+            .load((date, rows::parse_reason(row.text("reason")?)?), row.integer("count")?);
         Some(())
     })?;
     for (index, interval) in INTERVALS.into_iter().enumerate() {
@@ -321,7 +278,7 @@ fn load_running(
 pub(crate) fn order(row: Row<'_>, ids: &Ids) -> Option<Order> {
     let side = Side::parse(row.text("side")?)?;
     let close_reason = row.maybe_text("close_reason")?.map(CloseReason::parse);
-    let rejection = row.maybe_text("refusal")?.map(reason);
+    let rejection = row.maybe_text("refusal")?.map(rows::parse_reason);
     let details = OrderDetails {
         expire_date: row.maybe_text("expire_date")?.map_or(Some(0), parse_day)?.try_into().ok()?,
         short_sale: row

@@ -5,7 +5,7 @@ use protocol::date::day_text;
 use protocol::short_sales::{BorrowFeeCharged, BuyInSet, LoanChanged, MarginCalled};
 use protocol::{AccountId, Amount, AssetId, DAY_NS, Event, Stamp};
 
-use crate::database::Database;
+use crate::database::BatchWriter;
 use crate::error::Error;
 use crate::names::Names;
 use crate::row_cache::RowCache;
@@ -66,7 +66,7 @@ impl ShortSaleRows {
                 let row = self.logged(*charged, at, charged.date.into());
                 self.fees.push(row);
             }
-            Event::MarginCalled(call) => {
+            Event::MarginCalled(call) if !call.is_met() => {
                 let row = self.logged(*call, at, self.ending_date);
                 self.margin_calls.push(row);
             }
@@ -91,88 +91,79 @@ impl ShortSaleRows {
     pub(crate) fn write(
         &mut self,
         names: &Names,
-        database: &mut dyn Database,
+        batch: &mut BatchWriter<'_>,
     ) -> Result<(), Error> {
         // Most exchanges have no short sales, and their batches need no further statements.
         if self.len() == 0 {
             return Ok(());
         }
-        self.write_loans(names, database)?;
-        self.write_day_ends(names, database)?;
-        database.write(&BUY_INS, &mut |put| {
-            self.buy_ins.iter().try_for_each(|row| {
-                let (buy_in, quantity) = row.event;
-                put(&[
-                    day_text(row.date).as_str().into(),
-                    buy_in.order.0.into(),
-                    names.account(buy_in.account).into(),
-                    names.symbol(buy_in.instrument).into(),
-                    buy_in.cause.as_str().into(),
-                    quantity.into(),
-                    row.at.stamp.into(),
-                    row.at.sequence.0.into(),
-                ])
-            })
+        self.write_loans(names, batch)?;
+        self.write_day_ends(names, batch)?;
+        batch.write(&BUY_INS, &self.buy_ins, |row, put| {
+            let (buy_in, quantity) = row.event;
+            put(&[
+                day_text(row.date).as_str().into(),
+                buy_in.order.0.into(),
+                names.account(buy_in.account).into(),
+                names.symbol(buy_in.instrument).into(),
+                buy_in.cause.as_str().into(),
+                quantity.into(),
+                row.at.stamp.into(),
+                row.at.sequence.0.into(),
+            ])
         })
     }
 
-    fn write_loans(&mut self, names: &Names, database: &mut dyn Database) -> Result<(), Error> {
-        database.write(&LOANS, &mut |put| {
-            self.loans.changed().try_for_each(|((account, asset), &(borrowed, updated))| {
-                put(&[
-                    names.account(account).into(),
-                    names.asset(asset).into(),
-                    borrowed.into(),
-                    updated.into(),
-                ])
-            })
+    fn write_loans(&mut self, names: &Names, batch: &mut BatchWriter<'_>) -> Result<(), Error> {
+        let loans = self.loans.changed();
+        batch.write(&LOANS, loans, |((account, asset), &(borrowed, updated)), put| {
+            put(&[
+                names.account(account).into(),
+                names.asset(asset).into(),
+                borrowed.into(),
+                updated.into(),
+            ])
         })?;
-        database.write(&LOAN_CHANGES, &mut |put| {
-            self.changes.iter().try_for_each(|row| {
-                put(&[
-                    names.account(row.event.account).into(),
-                    names.asset(row.event.asset).into(),
-                    row.at.sequence.0.into(),
-                    row.line.into(),
-                    row.event.cause.as_str().into(),
-                    row.event.change.into(),
-                    row.event.borrowed.into(),
-                    row.at.stamp.into(),
-                ])
-            })
+        batch.write(&LOAN_CHANGES, &self.changes, |row, put| {
+            put(&[
+                names.account(row.event.account).into(),
+                names.asset(row.event.asset).into(),
+                row.at.sequence.0.into(),
+                row.line.into(),
+                row.event.cause.as_str().into(),
+                row.event.change.into(),
+                row.event.borrowed.into(),
+                row.at.stamp.into(),
+            ])
         })
     }
 
-    fn write_day_ends(&self, names: &Names, database: &mut dyn Database) -> Result<(), Error> {
-        database.write(&BORROW_FEES, &mut |put| {
-            self.fees.iter().try_for_each(|row| {
-                put(&[
-                    day_text(row.date).as_str().into(),
-                    names.account(row.event.account).into(),
-                    names.symbol(row.event.instrument).into(),
-                    row.at.sequence.0.into(),
-                    row.line.into(),
-                    row.event.days.into(),
-                    row.event.quantity.into(),
-                    row.event.price.into(),
-                    row.event.fee.into(),
-                    names.asset(row.event.asset).into(),
-                    row.at.stamp.into(),
-                ])
-            })
+    fn write_day_ends(&self, names: &Names, batch: &mut BatchWriter<'_>) -> Result<(), Error> {
+        batch.write(&BORROW_FEES, &self.fees, |row, put| {
+            put(&[
+                day_text(row.date).as_str().into(),
+                names.account(row.event.account).into(),
+                names.symbol(row.event.instrument).into(),
+                row.at.sequence.0.into(),
+                row.line.into(),
+                row.event.days.into(),
+                row.event.quantity.into(),
+                row.event.price.into(),
+                row.event.fee.into(),
+                names.asset(row.event.asset).into(),
+                row.at.stamp.into(),
+            ])
         })?;
-        database.write(&MARGIN_CALLS, &mut |put| {
-            self.margin_calls.iter().try_for_each(|row| {
-                put(&[
-                    day_text(row.date).as_str().into(),
-                    names.account(row.event.account).into(),
-                    names.asset(row.event.asset).into(),
-                    row.at.sequence.0.into(),
-                    row.event.equity.into(),
-                    row.event.required.into(),
-                    row.at.stamp.into(),
-                ])
-            })
+        batch.write(&MARGIN_CALLS, &self.margin_calls, |row, put| {
+            put(&[
+                day_text(row.date).as_str().into(),
+                names.account(row.event.account).into(),
+                names.asset(row.event.asset).into(),
+                row.at.sequence.0.into(),
+                row.event.equity.into(),
+                row.event.required.into(),
+                row.at.stamp.into(),
+            ])
         })
     }
 

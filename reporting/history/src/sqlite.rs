@@ -7,6 +7,7 @@
 mod inserter;
 mod paced_writes;
 
+use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -18,7 +19,7 @@ use crate::database::{Database, Put};
 use crate::ddl::Dialect;
 use crate::error::Error;
 use crate::migrate;
-use crate::tables::{Kind, PROGRESS, SCHEMA_VERSION, TABLES, Table};
+use crate::tables::{Kind, PROGRESS, SCHEMA_VERSION, Table};
 use crate::value::{Row, Value};
 use inserter::Inserter;
 
@@ -108,30 +109,21 @@ impl Sqlite {
         if found == known {
             return Ok(());
         }
-        let name = self.name.clone();
-        let mut run = || -> Result<(), Cause> {
-            let behavior = TransactionBehavior::Immediate;
-            let transaction = self.connection.transaction_with_behavior(behavior)?;
-            for statement in migrate::statements(Dialect::Sqlite, found) {
-                transaction.execute_batch(&statement)?;
-            }
-            transaction.pragma_update(None, "user_version", known)?;
-            let progress = Dialect::Sqlite.rows_of(&PROGRESS);
-            let update = format!("UPDATE {progress} SET schema_version = ?1");
-            transaction.execute(&update, [known])?;
-            transaction.commit()
-        };
-        run().map_err(|error| failure(&name, &error))
+        self.upgrade_from(found).map_err(|error| self.failure(&error))
     }
 
-    fn create(&mut self) -> Result<(), Cause> {
+    /// Adds what the tables of `version` lack, in one transaction. A new file has version 0.
+    fn upgrade_from(&mut self, version: u32) -> Result<(), Cause> {
         let behavior = TransactionBehavior::Immediate;
         let transaction = self.connection.transaction_with_behavior(behavior)?;
-        for statement in TABLES.iter().flat_map(|table| Dialect::Sqlite.create(table)) {
+        for statement in migrate::statements(Dialect::Sqlite, version) {
             transaction.execute_batch(&statement)?;
         }
         transaction.pragma_update(None, "application_id", APPLICATION_ID)?;
         transaction.pragma_update(None, "user_version", SCHEMA_VERSION)?;
+        let progress = Dialect::Sqlite.rows_of(&PROGRESS);
+        let update = format!("UPDATE {progress} SET schema_version = ?1");
+        transaction.execute(&update, [SCHEMA_VERSION])?;
         transaction.commit()
     }
 }
@@ -200,7 +192,7 @@ impl Database for Sqlite {
             .query_row(tables, [], |row| row.get(0))
             .map_err(|error| self.failure(&error))?;
         if tables == 0 {
-            self.create().map_err(|error| self.failure(&error))?;
+            self.upgrade_from(0).map_err(|error| self.failure(&error))?;
         }
         if self.pragma("application_id")? != u64::from(APPLICATION_ID.unsigned_abs()) {
             let cause = "it is a database of another program: report into a file of its own".into();
@@ -294,6 +286,24 @@ fn value(kind: Kind, found: ValueRef<'_>) -> Option<Value<'_>> {
         }
         _ => return None,
     })
+}
+
+/// Copies one moment of a database into a new file that only its owner may read. A reporter may write meanwhile.
+pub fn copy(from: &Path, to: &Path) -> io::Result<()> {
+    let vacuum = || -> Result<(), Cause> {
+        let flags = OpenFlags::SQLITE_OPEN_READ_ONLY | OpenFlags::SQLITE_OPEN_NO_MUTEX;
+        let connection = Connection::open_with_flags(from, flags)?;
+        connection.busy_timeout(BUSY_TIMEOUT)?;
+        connection.execute("VACUUM INTO CAST(?1 AS TEXT)", [to.as_os_str().as_encoded_bytes()])?;
+        Ok(())
+    };
+    create_if_missing(to)?;
+    let copied = vacuum().map_err(io::Error::other).and_then(|()| File::open(to)?.sync_all());
+    if copied.is_err() {
+        // The first error is the one to report.
+        let _ = fs::remove_file(to);
+    }
+    copied
 }
 
 /// The default path of an exchange's report.

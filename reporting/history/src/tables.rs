@@ -157,7 +157,7 @@ pub const EXECUTIONS: Table = Table {
         text("position_side", "on a contract: BOTH, LONG, SHORT").of_contracts(),
         amount("realized_profit", "on a contract, before commission").of_contracts(),
     ],
-    // Both sides of a trade may be one account's, and in an auction both are makers.
+    // Both sides of a trade may be one account's, and in an auction both can be makers.
     key: &["account", "symbol", "trade_id", "execution_id"],
     is_append_only: true,
     indexes: &[Index { name: "executions_by_order", columns: &["order_id"], only: None }],
@@ -301,7 +301,7 @@ pub const DAILY: Table = Table {
         ),
         amount(
             "commission_quote",
-            "paid in the quote asset, by sales, and by purchases with `fees.asset = \"quote\"`; on a contract, by both sides",
+            "paid in the quote asset, by sales, and by purchases of stocks or with `fees.asset = \"quote\"`; on a contract, by both sides",
         ),
         number("bought_lowest", "lowest price of a purchase; 0: none"),
         number("bought_highest", "highest price of a purchase; 0: none"),

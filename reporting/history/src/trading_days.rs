@@ -6,7 +6,7 @@ use protocol::trading_day::{TradingDayEnded, TradingDaySet};
 use protocol::{Amount, DAY_NS, InstrumentId, Price, Stamp};
 use rustc_hash::FxHashMap;
 
-use crate::database::Database;
+use crate::database::{BatchWriter, Database};
 use crate::error::Error;
 use crate::names::{Ids, Names};
 use crate::row_cache::RowCache;
@@ -135,25 +135,23 @@ impl TradingDays {
     pub(crate) fn write(
         &mut self,
         names: &Names,
-        database: &mut dyn Database,
+        batch: &mut BatchWriter<'_>,
     ) -> Result<(), Error> {
-        database.write(&TRADING_DAYS, &mut |put| {
-            self.rows.changed().try_for_each(|((date, instrument), row)| {
-                put(&[
-                    day_text(date).as_str().into(),
-                    names.symbol(instrument).into(),
-                    row.is_current.into(),
-                    row.began.into(),
-                    row.ended.into(),
-                    row.open.into(),
-                    row.close.into(),
-                    row.totals.trades.into(),
-                    row.totals.volume.into(),
-                    row.totals.turnover.into(),
-                    row.totals.first_trade.into(),
-                    row.totals.last_trade.into(),
-                ])
-            })
+        batch.write(&TRADING_DAYS, self.rows.changed(), |((date, instrument), row), put| {
+            put(&[
+                day_text(date).as_str().into(),
+                names.symbol(instrument).into(),
+                row.is_current.into(),
+                row.began.into(),
+                row.ended.into(),
+                row.open.into(),
+                row.close.into(),
+                row.totals.trades.into(),
+                row.totals.volume.into(),
+                row.totals.turnover.into(),
+                row.totals.first_trade.into(),
+                row.totals.last_trade.into(),
+            ])
         })
     }
 

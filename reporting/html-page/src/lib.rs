@@ -1,4 +1,7 @@
-//! The frame and the styles that all HTML reports share: those of `certify`, the drills and backtests.
+//! What the files of `--report` share: the frame and the styles of a page, its charts, and the writer of JUnit XML.
+
+pub mod chart;
+pub mod junit;
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use protocol::text::is_hidden;
@@ -20,6 +23,40 @@ pub fn html_page(title: &str, style: &str, body: &str) -> String {
          <main>\n{body}</main>\n</html>\n",
         BASE64_STANDARD.encode(FONT),
     )
+}
+
+/// One of the conditions under which a report was made, such as its date.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Fact {
+    pub name: &'static str,
+    pub text: String,
+}
+
+impl Fact {
+    pub fn new(name: &'static str, text: &str) -> Fact {
+        Fact { name, text: text.to_owned() }
+    }
+}
+
+/// The section "What was tested" of a page; empty without facts.
+pub fn fact_list(facts: &[Fact]) -> String {
+    if facts.is_empty() {
+        return String::new();
+    }
+    let item = |fact: &Fact| format!("<dt>{}<dd>{}", fact.name, escaped(&fact.text));
+    let items = String::from_iter(facts.iter().map(item));
+    format!("<h2>What was tested</h2>\n<dl class=\"facts\">{items}</dl>\n")
+}
+
+/// A box with these lines, if there are any. `class` is `good`, `late`, `bad` or `plain`.
+pub fn notice(class: &str, title: &str, lines: impl IntoIterator<Item = impl ToString>) -> String {
+    // A unit stays with its number.
+    let item = |line: String| format!("<li>{}", escaped(&line).replace(" ms", "&nbsp;ms"));
+    let items = String::from_iter(lines.into_iter().map(|line| item(line.to_string())));
+    if items.is_empty() {
+        return items;
+    }
+    format!("<section class=\"list {class}\"><h2>{title}</h2><ul>{items}</ul></section>\n")
 }
 
 /// Escapes text for HTML and XML, including attributes.

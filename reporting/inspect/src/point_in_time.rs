@@ -4,10 +4,11 @@ use std::str::FromStr;
 
 use anyhow::{Result, ensure};
 use node::offline::Folder;
-use protocol::date::{days, second_text};
+use protocol::date::second_text;
 use protocol::{SECOND_NS, Stamp};
 use store::reader::ReadFrom;
 use store::segment::LogKind;
+use user_input::time;
 
 /// The point after a command, or after the last command at or before a time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -16,44 +17,16 @@ pub enum PointInTime {
     Time(Stamp),
 }
 
-const DAY_S: u64 = 86_400;
-
 impl FromStr for PointInTime {
     type Err = &'static str;
 
     fn from_str(text: &str) -> Result<PointInTime, &'static str> {
-        let what = "expected the number of a command, or a time in UTC as in 2026-12-24T13:43:00";
+        let what = "expected the number of a command, or a time as in 2026-12-24T13:43:00, in UTC or with an offset";
         match text.parse() {
             Ok(command) => Ok(PointInTime::Command(command)),
-            Err(_) => parse_time(text).map(PointInTime::Time).ok_or(what),
+            Err(_) => time::parse(text).map(PointInTime::Time).ok_or(what),
         }
     }
-}
-
-/// Parses `2026-12-24`, `2026-12-24T13:43`, `2026-12-24 13:43:00.5Z` and the forms in between.
-pub fn parse_time(text: &str) -> Option<Stamp> {
-    let (day, time) = text.split_once(['T', ' ']).unwrap_or((text, "00:00"));
-    let mut parts = numbers(day, '-');
-    let day = days((parts.next()??, parts.next()??, parts.next()??))?;
-    let time = time.strip_suffix('Z').unwrap_or(time);
-    let (time, fraction) = time.split_once('.').unwrap_or((time, "0"));
-    let mut times = numbers(time, ':');
-    let (hour, minute, second) = (times.next()??, times.next()??, times.next().unwrap_or(Some(0))?);
-    let is_time = hour < 24 && minute < 60 && second < 60 && fraction.len() <= 9;
-    if !is_time || parts.next().is_some() || times.next().is_some() {
-        return None;
-    }
-    let nanoseconds = numbers(&format!("{fraction:0<9}"), '.').next()??;
-    let seconds = day * DAY_S + hour * 3_600 + minute * 60 + second;
-    Some(Stamp(seconds.checked_mul(SECOND_NS)?.checked_add(nanoseconds)?))
-}
-
-/// Parses unsigned integers that are separated by `between`.
-fn numbers(text: &str, between: char) -> impl Iterator<Item = Option<u64>> + '_ {
-    text.split(between).map(|part| {
-        let is_plain = part.bytes().all(|byte| byte.is_ascii_digit());
-        part.parse().ok().filter(|_| is_plain)
-    })
 }
 
 impl PointInTime {
@@ -100,9 +73,10 @@ mod tests {
         let time = |seconds: u64, rest| Ok(PointInTime::Time(Stamp(seconds * SECOND_NS + rest)));
         for (text, expected) in [
             ("4711", Ok(PointInTime::Command(4_711))),
-            ("1970-01-02", time(DAY_S, 0)),
+            ("1970-01-02", time(86_400, 0)),
             ("1970-01-01T01:02", time(3_720, 0)),
             ("1970-01-01 01:02:03", time(3_723, 0)),
+            ("1970-01-01T01:02:03+01:00", time(123, 0)),
             ("1970-01-01T01:02:03Z", time(3_723, 0)),
             ("1970-01-01T01:02:03.5Z", time(3_723, 500_000_000)),
             ("1970-01-01T01:02:03.000000001", time(3_723, 1)),
@@ -115,8 +89,6 @@ mod tests {
             "yesterday",
             "1970-02-30",
             "1970-01-01T24:00",
-            "1970-01-01T01",
-            "1970-01-01T01:02:03+01:00",
             "1970-01-01T01:02:03.0000000001",
             "1970-01-01T+1:02",
             "24.12.2026",

@@ -10,6 +10,8 @@ use protocol::{
     AccountId, AlgoId, Amount, AssetId, CloseReason, Event, InstrumentId, LevelQuantity, OrderId,
     OrderStatus, Price, RejectReason, ShortSale, Side, Stamp, TransferDirection,
 };
+use rkyv::with::AsVec;
+use rkyv::{Archive, Deserialize, Serialize};
 
 use crate::source_changes::SourceChanges;
 use crate::summary::{RejectedOrders, Summary, TooLarge};
@@ -17,7 +19,7 @@ use crate::tracker::{Fill, Tracker};
 use crate::waiting::WaitingOrders;
 
 /// An open order of the account.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, Archive, Serialize, Deserialize)]
 struct OpenOrder {
     /// 0 if it has none, or if it trails the market.
     stop_price: Price,
@@ -25,68 +27,61 @@ struct OpenOrder {
 }
 
 /// A mirror whose source has not traded yet. Its price is the middle of its book.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone, Default, Archive, Serialize, Deserialize)]
 struct QuotedBook {
+    #[rkyv(with = AsVec)]
     bids: BTreeSet<Price>,
+    #[rkyv(with = AsVec)]
     asks: BTreeSet<Price>,
 }
 
 /// Follows one account through events.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Default, Archive, Serialize, Deserialize)]
 pub struct EventTracker {
-    name: String,
+    pub(crate) name: String,
     account: Option<AccountId>,
     pub tracker: Tracker,
+    #[rkyv(with = AsVec)]
     orders: BTreeMap<OrderId, OpenOrder>,
     /// Orders that were rejected when they were triggered or activated.
+    #[rkyv(with = AsVec)]
     rejected: BTreeMap<RejectReason, u64>,
     /// The account that owns the orders of each mirror.
+    #[rkyv(with = AsVec)]
     mirrors: BTreeMap<InstrumentId, AccountId>,
+    #[rkyv(with = AsVec)]
     quoted: BTreeMap<InstrumentId, QuotedBook>,
     /// The symbols that have sessions.
+    #[rkyv(with = AsVec)]
     stocks: BTreeSet<InstrumentId>,
     /// The quoted books and the balances that the current command has changed.
+    #[rkyv(with = AsVec)]
     changed_books: BTreeSet<InstrumentId>,
+    #[rkyv(with = AsVec)]
     changed_balances: BTreeSet<AssetId>,
     /// Free and locked together.
+    #[rkyv(with = AsVec)]
     balances: BTreeMap<AssetId, Amount>,
+    #[rkyv(with = AsVec)]
     debts: BTreeMap<AssetId, Amount>,
     /// The latest order with a short mark and the latest buy-in. Both are announced before their acceptance.
     marked_sale: Option<OrderId>,
     buy_in: Option<BuyInSet>,
     /// The trigger prices of the account's open algo orders, without trailing stops.
+    #[rkyv(with = AsVec)]
     triggers: BTreeMap<AlgoId, Price>,
     /// The order that an algo order or a liquidation is about to place, and the trigger price.
     triggered: Option<(OrderId, Option<Price>)>,
     waiting: WaitingOrders,
     sources: SourceChanges,
     /// The wallets that the tracker does not cover, in which the account has had positions.
+    #[rkyv(with = AsVec)]
     other_wallets: BTreeSet<AssetId>,
 }
 
 impl EventTracker {
     pub fn new(account: &str, tracker: Tracker) -> EventTracker {
-        EventTracker {
-            name: account.to_owned(),
-            account: None,
-            tracker,
-            orders: BTreeMap::new(),
-            rejected: BTreeMap::new(),
-            mirrors: BTreeMap::new(),
-            quoted: BTreeMap::new(),
-            stocks: BTreeSet::new(),
-            changed_books: BTreeSet::new(),
-            changed_balances: BTreeSet::new(),
-            balances: BTreeMap::new(),
-            debts: BTreeMap::new(),
-            marked_sale: None,
-            buy_in: None,
-            triggers: BTreeMap::new(),
-            triggered: None,
-            waiting: WaitingOrders::default(),
-            sources: SourceChanges::default(),
-            other_wallets: BTreeSet::new(),
-        }
+        EventTracker { name: account.to_owned(), tracker, ..EventTracker::default() }
     }
 
     /// Applies an event of a command with this stamp.
@@ -153,6 +148,17 @@ impl EventTracker {
                     );
                 }
             }
+            Event::AuctionUncrossed(auction) => {
+                self.expect_auction_price(auction.price);
+                // The source's trade follows the fills, which would count at the last close until then.
+                let has_price = self.tracker.last_price(auction.instrument).is_some();
+                if has_price
+                    && !auction.price.is_zero()
+                    && self.stocks.contains(&auction.instrument)
+                {
+                    self.set_price(auction.instrument, auction.price);
+                }
+            }
             Event::OrderFilled(it) => self.fill(it, stamp),
             Event::TransferExecuted(it) if is_own(it.account) => {
                 let is_deposit = it.direction == TransferDirection::Deposit;
@@ -169,7 +175,9 @@ impl EventTracker {
             Event::BorrowFeeCharged(charged) if is_own(charged.account) => {
                 self.tracker.charge_borrow_fee(charged.instrument, charged.asset, charged.fee);
             }
-            Event::MarginCalled(call) if is_own(call.account) => self.tracker.count_margin_call(),
+            Event::MarginCalled(call) if is_own(call.account) && !call.is_met() => {
+                self.tracker.count_margin_call()
+            }
             Event::BuyInSet(buy_in) if is_own(buy_in.account) => self.buy_in = Some(*buy_in),
             Event::OrderDetailsSet(set) if set.details.short_sale != ShortSale::None => {
                 self.marked_sale = Some(set.order);
@@ -205,6 +213,22 @@ impl EventTracker {
                 self.close(closed.order);
             }
             _ => self.apply_futures(event),
+        }
+    }
+
+    /// Whether the event changes nothing but the time. It knows only the most frequent events.
+    #[inline]
+    pub(crate) fn ignores(&self, event: &Event) -> bool {
+        let is_other = |account| self.account != Some(account);
+        match event {
+            Event::BookChanged(_) => self.quoted.is_empty(),
+            Event::BalanceChanged(changed) => is_other(changed.account),
+            Event::OrderAccepted(accepted) => is_other(accepted.request.account),
+            Event::OrderClosed(closed) => is_other(closed.account),
+            Event::OrderFilled(filled) => {
+                is_other(filled.account) && !self.mirrors.contains_key(&filled.instrument)
+            }
+            _ => false,
         }
     }
 
@@ -286,7 +310,7 @@ impl EventTracker {
         self.end_command();
         rejections.extend(self.rejected.iter().map(|(reason, &count)| RejectedOrders {
             code: None,
-            reason: format!("when it was triggered or activated: {}", reason.as_str()),
+            reason: format!("when it was triggered or activated: {}", reason.text()),
             count,
         }));
         let names = self.other_wallets.iter().map(|it| self.tracker.prices.name(*it).to_owned());
@@ -319,6 +343,14 @@ impl EventTracker {
         }
     }
 
+    /// A move while a market order waits for its auction is no slippage. Every other open order gets a new expected
+    /// price before it takes.
+    fn expect_auction_price(&mut self, price: Price) {
+        for open in self.orders.values_mut() {
+            open.expected = Some(price).filter(|price| !price.is_zero());
+        }
+    }
+
     fn fill(&mut self, filled: &OrderFilled, time: Stamp) {
         let OrderFilled { instrument, order, side, is_maker, price, quantity, .. } = *filled;
         // The source never sees a local taker, whose own price could value its position too high. The taker's
@@ -335,7 +367,7 @@ impl EventTracker {
         if self.account != Some(filled.account) {
             return;
         }
-        // An auction has no taker, and may come before the source's first trade.
+        // An auction may come before the source's first trade.
         if self.tracker.last_price(instrument).is_none() && self.stocks.contains(&instrument) {
             self.set_price(instrument, price);
         }

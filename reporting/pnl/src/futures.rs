@@ -1,10 +1,12 @@
 //! The accounting of a futures wallet. The engine reports what each change of a position has realized and paid,
 //! so this only adds it up and values the positions at the mark price.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::futures::{Position, PositionCause, PositionChanged, PositionSide};
 use protocol::{Amount, AssetId, InstrumentId, Price, Stamp};
+use rkyv::with::AsVec;
+use rkyv::{Archive, Deserialize, Serialize};
 
 use crate::history::RoundTrip;
 use crate::math::{mean_time, mul_div};
@@ -12,7 +14,7 @@ use crate::prices::Prices;
 use crate::totals::Totals;
 
 /// What only a futures wallet has. Amounts are in the wallet's asset.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Archive, Serialize, Deserialize)]
 pub struct FuturesSummary {
     /// Funding received, less funding paid.
     pub funding: Amount,
@@ -24,7 +26,7 @@ pub struct FuturesSummary {
 }
 
 /// One position, with the sums over its history.
-#[derive(Debug, Clone, Copy, Default)]
+#[derive(Debug, Clone, Copy, Default, Archive, Serialize, Deserialize)]
 pub(crate) struct TrackedPosition {
     pub(crate) position: Position,
     /// The unrealized profit that it had when it arrived without a trade. That is no profit of the account.
@@ -38,20 +40,27 @@ pub(crate) struct TrackedPosition {
 }
 
 /// The part of a fill that only the change of its position tells.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, Archive, Serialize, Deserialize)]
 pub(crate) struct FillEffect {
     pub(crate) position_side: PositionSide,
     /// Quantity, cost, proceeds and fees of what it has closed.
     pub(crate) closed: RoundTrip,
 }
 
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone, Default, Archive, Serialize, Deserialize)]
 pub(crate) struct Wallet {
     pub(crate) asset: AssetId,
     /// The cross wallet and all isolated wallets.
     pub(crate) balance: i128,
+    #[rkyv(with = AsVec)]
     pub(crate) positions: BTreeMap<(InstrumentId, PositionSide), TrackedPosition>,
+    #[rkyv(with = AsVec)]
     pub(crate) last_trades: BTreeMap<InstrumentId, Price>,
+    /// The positions that are not flat.
+    #[rkyv(with = AsVec)]
+    pub(crate) open: BTreeSet<(InstrumentId, PositionSide)>,
+    /// Their profit at the mark prices.
+    pub(crate) open_profit: i128,
     pub(crate) summary: FuturesSummary,
     /// The effect of the fill that comes next.
     pub(crate) fill: Option<FillEffect>,
@@ -108,9 +117,27 @@ impl TrackedPosition {
 
 impl Wallet {
     /// The balance and the unrealized profit at the mark prices.
-    pub(crate) fn equity(&self, marks: &Prices) -> i128 {
-        let open = self.positions.iter().map(|((id, _), it)| it.open_profit(marks.last(*id)));
-        self.balance + open.sum::<i128>()
+    pub(crate) fn equity(&self) -> i128 {
+        self.balance + self.open_profit
+    }
+
+    pub(crate) fn has_several_open_contracts(&self) -> bool {
+        let contract = |(instrument, _): &(InstrumentId, PositionSide)| *instrument;
+        self.open.first().map(contract) != self.open.last().map(contract)
+    }
+
+    pub(crate) fn change_mark(
+        &mut self,
+        contract: InstrumentId,
+        before: Option<Price>,
+        now: Option<Price>,
+    ) {
+        for tracked in
+            PositionSide::ALL.iter().filter_map(|side| self.positions.get(&(contract, *side)))
+        {
+            self.open_profit += tracked.open_profit(now) - tracked.open_profit(before);
+        }
+        self.has_changed = true;
     }
 
     pub(crate) fn unrealized(&self, marks: &Prices) -> i128 {
@@ -136,6 +163,7 @@ impl Wallet {
             *change;
         let tracked = self.positions.entry((instrument, position_side)).or_default();
         self.balance += (realised + payment).0;
+        self.open_profit -= tracked.open_profit(mark);
         self.has_changed = true;
         match change.cause {
             PositionCause::Fill | PositionCause::Takeover | PositionCause::Delisting => {
@@ -158,5 +186,11 @@ impl Wallet {
             }
         }
         tracked.position = position;
+        self.open_profit += tracked.open_profit(mark);
+        if position.is_flat() {
+            self.open.remove(&(instrument, position_side));
+        } else {
+            self.open.insert((instrument, position_side));
+        }
     }
 }

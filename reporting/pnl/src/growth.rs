@@ -1,11 +1,13 @@
 //! The time-weighted growth of an account's value, which transfers do not change.
 
+use rkyv::{Archive, Deserialize, Serialize};
+
 use crate::math::{Ratio, mul_div};
 
 /// The growth of an account that has neither gained nor lost.
 const NO_GROWTH: i128 = 10i128.pow(18);
 
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, Archive, Serialize, Deserialize)]
 pub(crate) struct Growth {
     /// The growth and the value just after the last transfer.
     at_transfer: (i128, i128),
@@ -18,16 +20,20 @@ pub(crate) struct Growth {
     pub(crate) may_be_negative: bool,
 }
 
-impl Growth {
-    pub(crate) const NONE: Growth = Growth {
-        at_transfer: (NO_GROWTH, 0),
-        now: NO_GROWTH,
-        peak: NO_GROWTH,
-        drawdown_max: Ratio(0),
-        is_defined: false,
-        may_be_negative: false,
-    };
+impl Default for Growth {
+    fn default() -> Growth {
+        Growth {
+            at_transfer: (NO_GROWTH, 0),
+            now: NO_GROWTH,
+            peak: NO_GROWTH,
+            drawdown_max: Ratio(0),
+            is_defined: false,
+            may_be_negative: false,
+        }
+    }
+}
 
+impl Growth {
     /// Continues from the value after a transfer.
     pub(crate) fn restart(&mut self, value: i128) {
         // A growth below 0 stays, because a later gain would multiply the loss.

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use protocol::short_sales::BuyInCause;
 use protocol::{Amount, InstrumentId, OrderId, Price, Quantity, SECOND_NS, Side, Stamp};
+use rkyv::{Archive, Deserialize, Serialize};
 
 use crate::math::{Ratio, UNIT, mul_div};
 use crate::waiting::Wait;
@@ -67,7 +68,7 @@ pub struct FillRow {
 }
 
 /// An order that sold something or closed a position, with its result. Amounts are in the quote asset of the report.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Archive, Serialize, Deserialize)]
 pub struct RoundTrip {
     /// The time of its last fill.
     pub time: Stamp,

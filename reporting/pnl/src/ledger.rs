@@ -1,6 +1,7 @@
 //! An account's holding of one asset, with its cost.
 
 use protocol::{InstrumentId, Stamp};
+use rkyv::{Archive, Deserialize, Serialize};
 
 use crate::math::{mean_time, mul_div};
 
@@ -8,7 +9,7 @@ use crate::math::{mean_time, mul_div};
 pub const LEFTOVER_PARTS: i128 = 50;
 
 /// A quantity at its average cost. Cost and fees are in the quote asset of the report.
-#[derive(Debug, Clone, Copy, Default)]
+#[derive(Debug, Clone, Copy, Default, Archive, Serialize, Deserialize)]
 pub(crate) struct Lot {
     pub(crate) quantity: i128,
     pub(crate) cost: i128,
@@ -46,7 +47,7 @@ pub(crate) enum Shorting {
 /// profit of a purchase and its sale.
 ///
 /// **Invariants:** `bought` or `short` is empty.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone, Default, Archive, Serialize, Deserialize)]
 pub(crate) struct Holding {
     pub(crate) bought: Lot,
     /// The mean time of the purchases in `bought`.

@@ -11,11 +11,13 @@
 //!
 //! It does no I/O and reads no clock.
 
+mod accounts;
 mod early_prices;
 mod events;
 mod futures;
 mod growth;
 mod history;
+mod holdings;
 mod ledger;
 mod math;
 mod periods;
@@ -33,6 +35,7 @@ mod tracker;
 mod waiting;
 mod whole;
 
+pub use accounts::{TrackedAccount, TrackedAccounts, Unreadable};
 pub use events::EventTracker;
 pub use futures::FuturesSummary;
 pub use history::{Candle, EquityPoint, FillRow, History, ROWS_MAX, RoundTrip, SHARPE_DAYS_MIN};

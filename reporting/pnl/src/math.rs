@@ -3,13 +3,16 @@
 use std::fmt;
 
 use protocol::{Amount, SCALE, Stamp};
+use rkyv::{Archive, Deserialize, Serialize};
 
 /// Results saturate here, so that sums of many of them cannot overflow. It is 10^22 whole units.
 pub(crate) const LIMIT: i128 = 10i128.pow(30);
 pub(crate) const UNIT: i128 = SCALE as i128;
 
 /// A fraction in units of 10^-8, rounded toward zero.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(
+    Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Archive, Serialize, Deserialize,
+)]
 pub struct Ratio(pub i128);
 
 impl Ratio {

@@ -4,10 +4,12 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, VecDeque};
 
 use protocol::{AssetId, InstrumentId, Price};
+use rkyv::with::AsVec;
+use rkyv::{Archive, Deserialize, Serialize};
 
 use crate::math::{LIMIT, UNIT, mul_div};
 
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Archive, Serialize, Deserialize)]
 pub(crate) struct Pair {
     pub(crate) symbol: String,
     pub(crate) base: AssetId,
@@ -19,7 +21,7 @@ pub(crate) struct Pair {
     pub(crate) last: Price,
 }
 
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone, Default, Archive, Serialize, Deserialize)]
 struct Asset {
     name: String,
     /// Its symbols that have a price.
@@ -29,27 +31,25 @@ struct Asset {
 }
 
 /// The first conversion on the way to the quote asset, and the number of conversions.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, Archive, Serialize, Deserialize)]
 struct Route {
     via: InstrumentId,
     length: u32,
 }
 
 /// **Invariants:** a route leads to an asset with a shorter route. Only the quote asset's has length 0.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Default, Archive, Serialize, Deserialize)]
 pub(crate) struct Prices {
     pub(crate) quote_name: String,
+    #[rkyv(with = AsVec)]
     assets: BTreeMap<AssetId, Asset>,
+    #[rkyv(with = AsVec)]
     pub(crate) pairs: BTreeMap<InstrumentId, Pair>,
 }
 
 impl Prices {
     pub(crate) fn new(quote_name: &str) -> Prices {
-        Prices {
-            quote_name: quote_name.to_owned(),
-            assets: BTreeMap::new(),
-            pairs: BTreeMap::new(),
-        }
+        Prices { quote_name: quote_name.to_owned(), ..Prices::default() }
     }
 
     pub(crate) fn define_asset(&mut self, id: AssetId, name: &str) {
@@ -111,6 +111,20 @@ impl Prices {
             self.assets.entry(asset).or_default().pairs.push(id);
         }
         self.extend_routes(id)
+    }
+
+    /// Calls `visit` for each asset whose route uses this symbol.
+    pub(crate) fn for_each_valued_by(&self, symbol: InstrumentId, visit: &mut impl FnMut(AssetId)) {
+        let Some(pair) = self.pairs.get(&symbol) else { return };
+        for id in [pair.base, pair.quote] {
+            let Some(asset) = self.assets.get(&id) else { continue };
+            if asset.route.is_some_and(|route| route.via == symbol) {
+                visit(id);
+                for other in asset.pairs.iter().filter(|other| **other != symbol) {
+                    self.for_each_valued_by(*other, visit);
+                }
+            }
+        }
     }
 
     /// Uses a new symbol wherever it gives a shorter route.

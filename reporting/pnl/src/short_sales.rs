@@ -1,9 +1,10 @@
 //! The figures that only an account with short sales has.
 
 use protocol::Amount;
+use rkyv::{Archive, Deserialize, Serialize};
 
 /// What borrowing has cost an account, and what it owns and owes.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Archive, Serialize, Deserialize)]
 pub struct ShortSalesSummary {
     /// In the quote asset of the report. They are no part of the commissions.
     pub borrow_fees: Amount,

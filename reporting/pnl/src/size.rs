@@ -4,6 +4,8 @@
 use std::collections::BTreeMap;
 
 use protocol::{Amount, HOUR_NS, InstrumentId, OrderId, Price, Quantity, Side, Stamp};
+use rkyv::with::AsVec;
+use rkyv::{Archive, Deserialize, Serialize};
 
 use crate::math::{Ratio, UNIT, mul_div};
 
@@ -13,7 +15,7 @@ const SHORT_WINDOW_PARTS: u64 = 4;
 const IMPACT_PER_RANGE: i128 = 41_777_138;
 
 /// The size of an account's trading in one symbol.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Archive, Serialize, Deserialize)]
 pub struct Size {
     /// Its largest share of the market's volume, and the start of that hour. `None` if the market has no volume.
     pub share_max: Option<(Ratio, Stamp)>,
@@ -38,14 +40,15 @@ pub(crate) struct SizedFill {
     pub(crate) slippage: i128,
 }
 
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone, Default, Archive, Serialize, Deserialize)]
 pub(crate) struct SizeTracker {
     /// Most of a candle's volume trades at its close, so a window is at least one candle.
     pub(crate) candle_ns: u64,
+    #[rkyv(with = AsVec)]
     mirrors: BTreeMap<InstrumentId, SymbolSize>,
 }
 
-#[derive(Debug, Clone, Copy, Default)]
+#[derive(Debug, Clone, Copy, Default, Archive, Serialize, Deserialize)]
 struct SymbolSize {
     /// Of the windows before `previous`.
     size: Size,
@@ -56,7 +59,7 @@ struct SymbolSize {
 }
 
 /// What has traded in about an hour.
-#[derive(Debug, Clone, Copy, Default)]
+#[derive(Debug, Clone, Copy, Default, Archive, Serialize, Deserialize)]
 struct Window {
     from: Stamp,
     until: Stamp,
@@ -75,7 +78,7 @@ struct Window {
 }
 
 /// Fills that count as one order. Both numbers are negative for sales.
-#[derive(Debug, Clone, Copy, Default)]
+#[derive(Debug, Clone, Copy, Default, Archive, Serialize, Deserialize)]
 struct Flow {
     quantity: i128,
     value: i128,

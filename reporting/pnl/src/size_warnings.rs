@@ -12,6 +12,8 @@ use crate::text::{percent, rounded};
 const VOLUME_SHARE_MAX: Ratio = Ratio(UNIT / 10);
 /// The impact may be one part in this many of the trading profit.
 const PROFIT_PARTS: i128 = 5;
+/// A cost below one part in this many of the funds gets no warning.
+const FUNDS_PARTS: i128 = 1_000;
 /// The most symbols that get a warning about their depth.
 const DEPTH_WARNINGS_MAX: usize = 3;
 
@@ -47,6 +49,12 @@ impl Summary {
         }
     }
 
+    /// Whether a cost is too small to matter, whatever its share of the profit is.
+    pub fn is_negligible(&self, cost: Amount) -> bool {
+        let funds = self.start_value.max(self.start_value + self.transfers);
+        cost.0 < funds.0 / FUNDS_PARTS
+    }
+
     pub fn size_warnings(&self) -> Vec<String> {
         let mut warnings = Vec::new();
         if let Some((share, symbol)) =
@@ -57,8 +65,9 @@ impl Summary {
                 percent(Some(share))
             ));
         }
-        if let Some([low, high]) =
-            self.impact().filter(|[_, high]| high.0 > self.trading_profit().0.abs() / PROFIT_PARTS)
+        if let Some([low, high]) = self.impact()
+            && high.0 > self.trading_profit().0.abs() / PROFIT_PARTS
+            && !self.is_negligible(high)
         {
             warnings.push(format!(
                 "The market impact of these orders was not charged. It would have cost about {} to {} {}, which can be \

@@ -3,16 +3,21 @@
 use std::collections::BTreeSet;
 
 use protocol::{InstrumentId, SECOND_NS, Stamp};
+use rkyv::with::AsVec;
+use rkyv::{Archive, Deserialize, Serialize};
 
 /// Marks and other symbols that follow the changed one jump within this time.
 const SETTLING_NS: u64 = 5 * SECOND_NS;
 
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone, Default, Archive, Serialize, Deserialize)]
 pub(crate) struct SourceChanges {
+    #[rkyv(with = AsVec)]
     generated: BTreeSet<InstrumentId>,
     /// The mirrors of live and recorded markets.
+    #[rkyv(with = AsVec)]
     foreign: BTreeSet<InstrumentId>,
     /// Those that still have a price of their old source.
+    #[rkyv(with = AsVec)]
     changed: BTreeSet<InstrumentId>,
     /// Until then every price is a new start, unless the account places an order.
     settling_until: Option<Stamp>,

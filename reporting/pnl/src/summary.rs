@@ -131,10 +131,10 @@ impl Tracker {
         let (value, paid_in, holdings) =
             (self.value(), self.start_value + self.transfers, self.holdings.iter());
         let untraded: i128 =
-            holdings.clone().map(|(id, it)| self.prices.value(*id, it.untraded)).sum();
+            holdings.clone().map(|(id, it)| self.prices.value(id, it.untraded)).sum();
         let unpriced =
-            holdings.filter(|(id, it)| it.quantity() != 0 && !self.prices.has_value(**id));
-        let cost: i128 = self.holdings.values().map(|it| it.cost()).sum();
+            holdings.filter(|(id, it)| it.quantity() != 0 && !self.prices.has_value(*id));
+        let cost: i128 = self.holdings.iter().map(|(_, holding)| holding.cost()).sum();
         let (unrealized, holdings_profit) = match &self.wallet {
             Some(wallet) => (wallet.unrealized(&self.prices), 0),
             None => (value - cost, untraded - paid_in),
@@ -175,7 +175,7 @@ impl Tracker {
             slippage_rate: Ratio::of(all.slippage, all.measured_turnover),
             rejections,
             symbols: symbols.collect(),
-            unpriced: unpriced.map(|(id, _)| self.prices.name(*id).to_owned()).collect(),
+            unpriced: unpriced.map(|(id, _)| self.prices.name(id).to_owned()).collect(),
             futures: self.wallet.as_ref().map(|it| it.summary),
             short_sales: self.short_sales_summary(Amount(all.borrow_fees)),
             other_wallets: Vec::new(),
@@ -186,7 +186,7 @@ impl Tracker {
         let counts = self.short_sales.clone()?;
         let held = self.holdings.iter().filter(|(_, holding)| holding.quantity() != 0);
         let mut net_balances = Vec::from_iter(held.map(|(asset, holding)| {
-            (self.prices.name(*asset).to_owned(), Amount(holding.quantity()))
+            (self.prices.name(asset).to_owned(), Amount(holding.quantity()))
         }));
         // The cash comes first, because a long list is cut short.
         net_balances.sort_by_key(|(asset, _)| *asset != self.prices.quote_name);
@@ -195,7 +195,7 @@ impl Tracker {
 
     fn of_symbol(&self, instrument: InstrumentId, totals: &Totals) -> Option<SymbolSummary> {
         let Pair { symbol, base, is_stock, .. } = self.prices.pairs.get(&instrument)?;
-        let holding = self.holdings.get(base).filter(|it| it.shown_under == Some(instrument));
+        let holding = self.holdings.get(*base).filter(|it| it.shown_under == Some(instrument));
         let (lot, sign) = match holding {
             // A short seller's position is its balance less its debt, so deposited shares count too.
             Some(holding) if *is_stock && self.may_borrow() => {
@@ -256,8 +256,10 @@ impl Tracker {
         let pairs = self.prices.pairs.iter();
         let pairs = pairs.filter(|(_, it)| self.prices.is_quote(it.quote) && !it.first.is_zero());
         let is_traded = |(id, it): &(&InstrumentId, &Pair)| match &self.wallet {
-            Some(wallet) => wallet.positions.keys().any(|key| key.0 == **id),
-            None => self.holdings.get(&it.base).is_some_and(|it| it.shown_under.is_some()),
+            Some(wallet) => {
+                PositionSide::ALL.iter().any(|side| wallet.positions.contains_key(&(**id, *side)))
+            }
+            None => self.holdings.get(it.base).is_some_and(|it| it.shown_under.is_some()),
         };
         let mut chosen = Vec::from_iter(pairs.clone().filter(is_traded));
         if chosen.is_empty() {

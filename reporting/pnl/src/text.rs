@@ -143,6 +143,7 @@ impl Summary {
     fn impact_figure(&self) -> Option<(&'static str, String, String)> {
         self.symbols.iter().find(|traded| traded.size.is_some())?;
         let (number, remark) = match self.impact() {
+            Some([_, high]) if self.money(high) == self.money(Amount::ZERO) => return None,
             Some([low, high]) => {
                 (self.money(low), format!("to {} {}, estimated", self.money(high), self.quote))
             }

@@ -1,7 +1,9 @@
 //! The sums over the fills of a symbol or a position.
 
+use rkyv::{Archive, Deserialize, Serialize};
+
 /// Sums over fills, in the quote asset of the report.
-#[derive(Debug, Clone, Copy, Default)]
+#[derive(Debug, Clone, Copy, Default, Archive, Serialize, Deserialize)]
 pub(crate) struct Totals {
     pub(crate) fills: u64,
     pub(crate) realized: i128,

@@ -5,10 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use protocol::futures::{PositionCause, PositionChanged, PositionSide};
 use protocol::short_sales::BuyInCause;
 use protocol::{Amount, AssetId, InstrumentId, OrderId, Price, Quantity, Side, Stamp, notional};
+use rkyv::with::{AsVec, Skip};
+use rkyv::{Archive, Deserialize, Serialize};
 
 use crate::futures::Wallet;
 use crate::growth::Growth;
 use crate::history::{EquityPoint, FillRow, History, RoundTrip};
+use crate::holdings::Holdings;
 use crate::ledger::{Holding, Lot, Shorting};
 use crate::math::{LIMIT, mul_div};
 use crate::prices::{Pair, Prices};
@@ -16,9 +19,6 @@ use crate::short_sales::ShortSalesSummary;
 use crate::size::{SizeTracker, SizedFill};
 use crate::totals::Totals;
 use crate::waiting::Wait;
-
-/// A holding that is worth less than one part in this many of another is only what a sale has left over.
-const HOLDING_PARTS: i128 = 100;
 
 /// One fill of the account.
 #[derive(Debug, Clone, Copy)]
@@ -56,12 +56,14 @@ impl Fill {
 ///
 /// **Invariants:** the costs of all holdings add up to `start_value + transfers + realized - fees`, less the borrow
 /// fees. Each amount is rounded once and then enters both sides, so this holds exactly.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Default, Archive, Serialize, Deserialize)]
 pub struct Tracker {
     pub(crate) prices: Prices,
-    pub(crate) holdings: BTreeMap<AssetId, Holding>,
+    pub(crate) holdings: Holdings,
+    #[rkyv(with = AsVec)]
     pub(crate) symbols: BTreeMap<InstrumentId, Totals>,
     /// Sell orders, or orders that close a position, that have fills and are still open.
+    #[rkyv(with = AsVec)]
     pub(crate) selling: BTreeMap<OrderId, RoundTrip>,
     pub(crate) round_trips: u64,
     pub(crate) wins: u64,
@@ -81,46 +83,26 @@ pub struct Tracker {
     pub(crate) is_too_large: bool,
     /// The account has changed, and is valued when all prices of this moment have moved.
     awaits_valuation: bool,
+    #[rkyv(with = Skip)]
     history: Option<History>,
     /// The wallet of each contract.
+    #[rkyv(with = AsVec)]
     contracts: BTreeMap<InstrumentId, AssetId>,
     /// It takes the place of `holdings` and `symbols` if the quote asset is a futures wallet.
     pub(crate) wallet: Option<Wallet>,
     /// Set if the account may borrow. Only its counts are kept up to date.
     pub(crate) short_sales: Option<ShortSalesSummary>,
     /// The open orders that have a short mark, and those that are buy-ins.
+    #[rkyv(with = AsVec)]
     marked_sales: BTreeSet<OrderId>,
+    #[rkyv(with = AsVec)]
     buy_ins: BTreeMap<OrderId, BuyInCause>,
 }
 
 impl Tracker {
     /// Amounts are in the asset `quote`. Without `history`, only the totals are kept.
     pub fn new(quote: &str, history: Option<History>) -> Tracker {
-        Tracker {
-            prices: Prices::new(quote),
-            holdings: BTreeMap::new(),
-            symbols: BTreeMap::new(),
-            selling: BTreeMap::new(),
-            round_trips: 0,
-            wins: 0,
-            start_value: 0,
-            transfers: 0,
-            funds_value: Some(0),
-            realized_by_withdrawals: 0,
-            growth: Growth::NONE,
-            sizes: SizeTracker::default(),
-            from: None,
-            now: Stamp(0),
-            has_started: false,
-            is_too_large: false,
-            awaits_valuation: false,
-            history,
-            contracts: BTreeMap::new(),
-            wallet: None,
-            short_sales: None,
-            marked_sales: BTreeSet::new(),
-            buy_ins: BTreeMap::new(),
-        }
+        Tracker { prices: Prices::new(quote), funds_value: Some(0), history, ..Tracker::default() }
     }
 
     /// Sets the length of the longest recorded candle.
@@ -210,8 +192,9 @@ impl Tracker {
     /// Like [`Tracker::start`], where an earlier period has ended with the current value. An asset that has no price yet
     /// becomes a transfer when it gets one.
     pub fn start_next_period(&mut self) {
-        for (asset, holding) in &mut self.holdings {
-            holding.is_late = self.prices.value(*asset, holding.quantity()) == 0;
+        for asset in self.holdings.assets() {
+            let holding = self.holdings.change(asset);
+            holding.is_late = self.prices.value(asset, holding.quantity()) == 0;
         }
         if self.short_sales.is_some() {
             self.carry_long_positions();
@@ -221,8 +204,8 @@ impl Tracker {
 
     /// A short seller's shares are a position from the period before, as its debts are.
     fn carry_long_positions(&mut self) {
-        for shares in Vec::from_iter(self.holdings.keys().copied()) {
-            let holding = self.holdings.entry(shares).or_default();
+        for shares in self.holdings.assets() {
+            let holding = self.holdings.change(shares);
             let is_long = holding.quantity() > 0 && !holding.is_short();
             if is_long && self.prices.stock_of(shares).is_some() {
                 let carried = std::mem::take(&mut holding.deposited);
@@ -235,7 +218,7 @@ impl Tracker {
     /// Declares that the balance is what remains after short sales of this quantity, which are still open.
     pub fn carry_short_position(&mut self, shares: AssetId, Amount(quantity): Amount) {
         let lot = Lot { quantity, cost: self.prices.value(shares, quantity), fees: 0 };
-        let holding = self.holdings.entry(shares).or_default();
+        let holding = self.holdings.change(shares);
         holding.deposited.add(lot);
         holding.sell_short(lot, self.now);
         self.show_position(shares);
@@ -244,7 +227,7 @@ impl Tracker {
     /// Lists a stock among the symbols, even if it has no fills.
     fn show_position(&mut self, shares: AssetId) {
         if let Some(stock) = self.prices.stock_of(shares) {
-            self.holdings.entry(shares).or_default().shown_under.get_or_insert(stock);
+            self.holdings.change(shares).shown_under.get_or_insert(stock);
             self.symbols.entry(stock).or_default();
         }
     }
@@ -264,12 +247,12 @@ impl Tracker {
         if old.short_sales.is_some() {
             self.allow_loans();
         }
-        for (asset, holding) in old.holdings {
+        for (asset, holding) in old.holdings.iter() {
             let quantity = holding.quantity();
             // For a debt it is negative, until the short position is added.
             let deposited = Lot { quantity, cost: self.prices.value(asset, quantity), fees: 0 };
-            self.holdings
-                .insert(asset, Holding { deposited, untraded: quantity, ..Holding::default() });
+            *self.holdings.change(asset) =
+                Holding { deposited, untraded: quantity, ..Holding::default() };
             if holding.is_short() {
                 self.carry_short_position(asset, Amount(holding.short.quantity));
             }
@@ -279,14 +262,13 @@ impl Tracker {
     }
 
     pub(crate) fn has_positions(&self) -> bool {
-        let mut positions = self.wallet.iter().flat_map(|wallet| wallet.positions.values());
-        positions.any(|tracked| !tracked.position.is_flat())
+        self.wallet.as_ref().is_some_and(|wallet| !wallet.open.is_empty())
     }
 
     /// Whether it has a position, or has bought something that it has not sold again.
     pub(crate) fn is_in_market(&self) -> bool {
-        let is_open = |(asset, holding): (&AssetId, &Holding)| {
-            (holding.is_open || holding.is_short()) && !self.prices.is_quote(*asset)
+        let is_open = |(asset, holding): (AssetId, &Holding)| {
+            (holding.is_open || holding.is_short()) && !self.prices.is_quote(asset)
         };
         self.has_positions() || self.holdings.iter().any(is_open)
     }
@@ -308,9 +290,13 @@ impl Tracker {
             return;
         }
         let valued = self.prices.set(id, price);
+        self.prices.for_each_valued_by(id, &mut |asset| self.holdings.reprice(asset));
         let mut arrived = None;
         for asset in valued {
-            let Some(holding) = self.holdings.get_mut(&asset) else { continue };
+            if self.holdings.get(asset).is_none() {
+                continue;
+            }
+            let holding = self.holdings.change(asset);
             let value = self.prices.value(asset, holding.quantity());
             let of_funds = self.prices.value(asset, holding.untraded);
             self.funds_value = self.funds_value.map(|sum| sum + of_funds);
@@ -339,8 +325,11 @@ impl Tracker {
         }
         self.revalue();
         self.advance(time);
+        let before = self.prices.last(id);
         self.prices.set(id, mark);
-        self.wallet.iter_mut().for_each(|it| it.has_changed = true);
+        if let Some(wallet) = &mut self.wallet {
+            wallet.change_mark(id, before, self.prices.last(id));
+        }
         self.history.iter_mut().for_each(|it| it.add_price(id, self.now, mark));
     }
 
@@ -409,7 +398,7 @@ impl Tracker {
         }
         let borrow_fees = self.prices.value(asset, fee);
         let realized = self.pay(asset, fee, borrow_fees, Holding::spend);
-        let holding = self.holdings.entry(shares).or_default();
+        let holding = self.holdings.change(shares);
         if holding.is_short() {
             holding.short.fees += borrow_fees;
         }
@@ -431,7 +420,7 @@ impl Tracker {
         remove: fn(&mut Holding, i128) -> Lot,
     ) -> i128 {
         let shorting = self.shorting();
-        let holding = self.holdings.entry(asset).or_default();
+        let holding = self.holdings.change(asset);
         let mut paid = Lot { quantity, cost: value, fees: 0 };
         let owed = paid.take(holding.shorted_part(quantity, shorting));
         let removed = remove(holding, paid.quantity);
@@ -440,7 +429,7 @@ impl Tracker {
     }
 
     pub(crate) fn balance(&self, asset: AssetId) -> Amount {
-        let held = || self.holdings.get(&asset).map_or(0, Holding::quantity);
+        let held = || self.holdings.get(asset).map_or(0, Holding::quantity);
         Amount(self.wallet.as_ref().map_or_else(held, |it| it.balance))
     }
 
@@ -456,7 +445,7 @@ impl Tracker {
             wallet.balance += quantity;
             return self.pay_in(quantity);
         }
-        let holding = self.holdings.entry(asset).or_default();
+        let holding = self.holdings.change(asset);
         let before = holding.quantity();
         let value = self.prices.value(asset, before + quantity) - self.prices.value(asset, before);
         holding.untraded += quantity;
@@ -505,7 +494,7 @@ impl Tracker {
         let [received, given] = if fill.side == Side::Buy { legs } else { [legs[1], legs[0]] };
         let is_sale = (fill.side == Side::Sell) != is_inverse;
         let totals = self.exchange(fill, (given, received), value, is_sale);
-        self.holdings.entry(base).or_default().shown_under.get_or_insert(fill.instrument);
+        self.holdings.change(base).shown_under.get_or_insert(fill.instrument);
         self.symbols.entry(fill.instrument).or_default().add(&totals);
         self.is_too_large |= value >= LIMIT;
         self.list(fill, &totals);
@@ -596,7 +585,7 @@ impl Tracker {
         shorting: Shorting,
         time: Stamp,
     ) -> Option<RoundTrip> {
-        let holding = self.holdings.entry(asset).or_default();
+        let holding = self.holdings.change(asset);
         let opened = holding.is_open.then_some(holding.bought_at);
         let shorted = lot.take(holding.shorted_part(lot.quantity, shorting));
         let sold = holding.sell(lot.quantity);
@@ -609,7 +598,7 @@ impl Tracker {
 
     /// Adds a lot that a fill brings. Returns the part of a short position that it closes.
     fn receive(&mut self, asset: AssetId, mut lot: Lot, time: Stamp) -> Option<RoundTrip> {
-        let holding = self.holdings.entry(asset).or_default();
+        let holding = self.holdings.change(asset);
         let covered = holding.short.take(lot.quantity);
         if covered.quantity == 0 {
             holding.buy(lot, time);
@@ -669,18 +658,20 @@ impl Tracker {
 
     pub(crate) fn value(&self) -> i128 {
         if let Some(wallet) = &self.wallet {
-            return wallet.equity(&self.prices);
+            return wallet.equity();
         }
-        self.holdings.iter().map(|(asset, it)| self.prices.value(*asset, it.quantity())).sum()
+        self.holdings.value(&self.prices)
     }
 
     fn restart_growth(&mut self) {
+        self.holdings.update(&self.prices);
         self.growth.restart(self.value());
     }
 
     /// Values the account after a change. The prices of one moment arrive one after another, so an account that depends
     /// on several waits for all of them.
     fn mark(&mut self) {
+        self.holdings.update(&self.prices);
         if self.depends_on_several_prices() {
             self.awaits_valuation = true;
         } else {
@@ -695,25 +686,10 @@ impl Tracker {
     }
 
     fn depends_on_several_prices(&self) -> bool {
-        if let Some(wallet) = &self.wallet {
-            let open = wallet.positions.iter().filter(|(_, tracked)| !tracked.position.is_flat());
-            let mut contracts = open.map(|((instrument, _), _)| instrument);
-            return contracts.next().is_some_and(|first| contracts.any(|other| other != first));
+        match &self.wallet {
+            Some(wallet) => wallet.has_several_open_contracts(),
+            None => self.holdings.depend_on_several_prices(),
         }
-        // One asset beside the quote asset is by far the most common case.
-        if self.holdings.len() <= 2 && self.prices.pairs.len() <= 1 {
-            return false;
-        }
-        let mut largest = [0; 2];
-        for (&asset, holding) in &self.holdings {
-            let value = self.prices.value(asset, holding.quantity());
-            let value = if holding.is_short() { value.abs() } else { value };
-            // An asset that is converted twice counts twice.
-            for _ in 0..self.prices.conversions(asset).min(2) {
-                largest = [largest[0].max(value), largest[1].max(largest[0].min(value))];
-            }
-        }
-        largest[1] > largest[0] / HOLDING_PARTS
     }
 
     fn record_value(&mut self) {

@@ -7,6 +7,8 @@ use protocol::command::OrderRequest;
 use protocol::event::OrderFilled;
 use protocol::futures::{AlgoKind, AlgoStatus};
 use protocol::{AccountId, Event, InstrumentId, OrderId, Price, Stamp};
+use rkyv::with::AsVec;
+use rkyv::{Archive, Deserialize, Serialize};
 
 /// How an order has waited for a fixed price.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -18,13 +20,13 @@ pub struct Wait {
     pub others: [Option<(Price, Stamp)>; 3],
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Archive, Serialize, Deserialize)]
 enum Id {
     Order(u64),
     Algo(u64),
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Archive, Serialize, Deserialize)]
 enum Kind {
     Limit,
     Stop,
@@ -33,7 +35,7 @@ enum Kind {
 /// In place of the price of a trailing stop, which can be reached anywhere.
 const TRAILING: Price = Price::ZERO;
 
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, Archive, Serialize, Deserialize)]
 struct Waiting {
     instrument: InstrumentId,
     kind: Kind,
@@ -44,17 +46,21 @@ struct Waiting {
 }
 
 /// The orders of one kind on one symbol.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone, Default, Archive, Serialize, Deserialize)]
 struct Group {
+    #[rkyv(with = AsVec)]
     open: BTreeSet<(Price, Id)>,
     last_canceled: Option<(Price, Stamp)>,
 }
 
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone, Default, Archive, Serialize, Deserialize)]
 pub(crate) struct WaitingOrders {
+    #[rkyv(with = AsVec)]
     orders: BTreeMap<Id, Waiting>,
+    #[rkyv(with = AsVec)]
     groups: BTreeMap<(InstrumentId, Kind), Group>,
     /// The orders that fixed stops have become, with the time since which those had waited.
+    #[rkyv(with = AsVec)]
     triggered: BTreeMap<OrderId, Stamp>,
 }
 

@@ -120,7 +120,7 @@ impl WholeTracker {
             start_value: 0,
             transfers: 0,
             value: 0,
-            growth: Growth::NONE,
+            growth: Growth::default(),
             history: History::new(layout.interval_ns),
             periods: Periods::new(layout.split),
             in_market_ns: 0,

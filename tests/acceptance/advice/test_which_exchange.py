@@ -95,12 +95,12 @@ class Situation(NamedTuple):
 
 
 SITUATIONS = {
-    "as in 0.6: the default demo": Situation([], [DEFAULT, ELSEWHERE], *[DEFAULT] * 5),
-    "as in 0.6: it is stopped": Situation([DEFAULT], [ELSEWHERE], *[STOPPED] * 3, DEFAULT, DEFAULT),
-    "as in 0.6: a project below": Situation([DEFAULT], [BELOW], *[STOPPED] * 3, DEFAULT, DEFAULT),
-    "as in 0.6: a second demo": Situation([], [DEFAULT, SECOND], *[DEFAULT] * 5),
+    "the default demo": Situation([], [DEFAULT, ELSEWHERE], *[DEFAULT] * 5),
+    "it is stopped": Situation([DEFAULT], [ELSEWHERE], *[STOPPED] * 3, DEFAULT, DEFAULT),
+    "a project below": Situation([DEFAULT], [BELOW], *[STOPPED] * 3, DEFAULT, DEFAULT),
+    "a second demo": Situation([], [DEFAULT, SECOND], *[DEFAULT] * 5),
     "only the second demo runs": Situation([DEFAULT], [SECOND], *[SECOND] * 4, SEVERAL),
-    "as in 0.7: a demo with its data outside": Situation([DEFAULT], [DEMO_OUTSIDE], *[DEMO_OUTSIDE] * 4, DEFAULT),
+    "a demo with its data outside": Situation([DEFAULT], [DEMO_OUTSIDE], *[DEMO_OUTSIDE] * 4, SEVERAL),
     "an own one with its data outside": Situation(
         [DEFAULT], [OWN_OUTSIDE], *[OWN_OUTSIDE] * 2, NAME_IT, OWN_OUTSIDE, SEVERAL
     ),

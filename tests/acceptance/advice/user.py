@@ -127,7 +127,8 @@ class User:
 
     def signed(self, step):
         verb, path, query = re.fullmatch(r"(\w+) ([^?]+)\??(.*)", step).groups()
-        return self.request(lambda: Rest.of_demo(self.demo, "A").request(verb, path, **dict(parse_qsl(query))))
+        rest = Rest.of_demo(self.demo, "A")
+        return self.request(lambda: rest.request(verb, path, {"User-Agent": "bot"}, **dict(parse_qsl(query))))
 
     def call(self, step):
         path, messages = step.split(" ", 1)

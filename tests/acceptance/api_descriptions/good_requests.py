@@ -254,6 +254,9 @@ def good_bodies() -> dict[str, list[dict[str, Any]]]:
         "adminSkipOrderIds": [{"next": "1000000"}],
         "adminMovePrice": [{"account": "demo-b", "price": "100", "markOnly": True, "liquidity": "0"}],
         "adminFillOrder": [{"account": "demo-b"}],
+        "adminSetVenueBook": [{"imbalance": "0.5"}],
+        "adminSetVenueOutage": [{"outage": "none"}],
+        "adminTestReport": [{"language": "python", "counterparty": "demo-a"}],
         "adminSetMirror": [{"queue": "front"}],
         "adminReplaceOrder": [{"price": "102", "quantity": "2"}],
         "adminSetRisk": [{"account": "demo-b", "openOrdersMax": 50}],
@@ -269,7 +272,7 @@ def path_parts(operation: schemathesis.APIOperation, name: str) -> dict[str, Any
         change("POST", "accounts/demo-b/keys", {"key": name})
     if "/checkpoints/" in operation.path:
         change("POST", "checkpoints", {"name": "demo-b"})
-    there = {"name": "demo-b", "symbol": "BNBUSDT", "key": name, "client": "nobody"}
+    there = {"name": "demo-b", "symbol": "BNBUSDT", "key": name, "client": "nobody", "venue": "generated"}
     if "/faults/" in operation.path:
         there["name"] = name
         change("PUT", f"faults/{name}", HARMLESS_FAULT)

@@ -8,7 +8,9 @@ import subprocess
 import sys
 from decimal import Decimal
 from pathlib import Path
+from xml.etree import ElementTree
 
+import pytest
 from candles import walk, write
 from support.commands import background
 from support.wait import until
@@ -26,6 +28,8 @@ def test_each_run_equals_a_single_backtest_and_a_failed_one_is_a_row(binary, tmp
         "--seeds=2",
         "--csv=runs.csv",
         "--report=runs.html",
+        "--report=runs.json",
+        "--report=runs.xml",
     ]
     ended = subprocess.run([*command, *flags, *BOT], cwd=tmp_path, capture_output=True, text=True, check=False)
     assert ended.returncode == 1, ended.stderr
@@ -42,12 +46,29 @@ def test_each_run_equals_a_single_backtest_and_a_failed_one_is_a_row(binary, tmp
     assert [row["profit"] and Decimal(row["profit"]) for row in rows[1:3]] == [Decimal(runs[1]["total"]["profit"]), ""]
     assert rows[0]["UNUSED"] == "'=1+1"
     assert (tmp_path / "runs.html").read_text().count('class="heat"') == 3
+    assert (tmp_path / "runs.json").read_text() == ended.stdout
+    cases = ElementTree.parse(tmp_path / "runs.xml").findall("testcase")
+    assert [case.find("failure") is None for case in cases] == [run["complete"] for run in runs]
+
+
+@pytest.mark.parametrize(("size", "failures"), [("1", "0"), ("0", "1")])
+def test_the_name_of_a_report_chooses_its_format(binary, tmp_path, size, failures):
+    command = [binary, "backtest", write(tmp_path / "ABCUSDT_1h.csv", walk(48, 100)), "--lockstep", "--json=-"]
+    command += ["--report=run.html", "--report=run.json", "--report=run.xml", *BOT]
+    env = os.environ | {"ENTRY": "1", "SIZE": size}
+    ended = subprocess.run(command, cwd=tmp_path, env=env, capture_output=True, text=True, check=False)
+    assert (tmp_path / "run.html").read_text().startswith("<!doctype html>")
+    assert (tmp_path / "run.json").read_text() == ended.stdout
+    assert ElementTree.parse(tmp_path / "run.xml").getroot().get("failures") == failures == str(ended.returncode)
 
 
 def test_an_interrupted_comparison_ends_its_bots_and_says_so(binary, tmp_path):
-    command = [binary, "backtest", write(tmp_path / "ABCUSDT_1h.csv", walk(5)), "--lockstep", "--json=runs.json"]
-    command += ["--vary=N=1,2,3", "--jobs=2", "--", "sh", "-c", "echo $$ > new$N; mv new$N bot$N; exec sleep 600"]
-    with background(command, cwd=tmp_path) as process:
+    command = [binary, "backtest", write(tmp_path / "ABCUSDT_1h.csv", walk(5)), "--lockstep", "--json=../runs.json"]
+    bot = "cd ..; echo $$ > new$N; mv new$N bot$N; exec sleep 600"
+    command += ["--vary=N=1,2,3", "--jobs=2", "--", "sh", "-c", bot]
+    # What a bot writes to its own folder is private to its run.
+    (tmp_path / "folder").mkdir()
+    with background(command, cwd=tmp_path / "folder") as process:
         until(lambda: len(list(tmp_path.glob("bot?"))) == 2, "two bots")
         os.killpg(process.pid, signal.SIGINT)
         assert process.wait(60) == 130

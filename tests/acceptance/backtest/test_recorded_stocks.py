@@ -100,14 +100,3 @@ def test_a_stock_is_closed_at_night_and_a_pair_is_not(binary, tmp_path):
         test.run(night)
         with pytest.raises(Rejected, match="closed"):
             test.order(SYMBOL, SHARES)
-
-
-def test_data_of_other_hours_keeps_the_market_open_and_says_so(binary, tmp_path):
-    first = local_ms("2024-03-05", "03:00")
-    rows = [f"{first + number * 300_000},100,101,99,100.5,9000" for number in range(60)]
-    path = tmp_path / "europe.csv"
-    path.write_text("\n".join(["time,open,high,low,close,volume", *rows]))
-    with backtest(binary, path, "--stocks", *FLAGS) as test:
-        test.run(first + 600_000)
-        assert test.order(SYMBOL, SHARES)["status"] == "FILLED"
-        assert "lies in the trading hours of --stocks" in str(test.finish())

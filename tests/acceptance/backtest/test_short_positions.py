@@ -90,6 +90,41 @@ def test_each_days_report_has_the_bots_balances_through_fees_a_recall_and_a_marg
     assert "2 buy-ins" in page.read_text()
 
 
+@pytest.mark.parametrize(
+    ("before", "quantity", "opening", "filled", "status"),
+    [
+        (0, 10, 27, 10, "FILLED"),
+        # It uses nearly all the cash at the close of 20.
+        (0, 490, 20, 490, "FILLED"),
+        (0, 490, 27, 366, "EXPIRED"),
+        # A cover borrows the cash that it lacks.
+        (-500, 500, 150, 500, "FILLED"),
+    ],
+)
+def test_a_market_buy_gets_any_open_as_far_as_the_cash_allows(
+    binary, tmp_path, before, quantity, opening, filled, status
+):
+    path = write(tmp_path, [20] * 2 + [opening] * 8)
+    data = tmp_path / "data"
+    flags = ["--fee", "0%,1%", "--data", data, "--set", "report.enabled=true"]
+    account = SHORT if before else ["--stocks", "--funds", "USD=10000"]
+    with backtest(binary, path, *account, *flags) as test:
+        test.run(time_ms(1, 17))
+        if before:
+            test.order("ACMEUSD", before)
+        test.run(time_ms(2, 13) + 5 * 60_000)
+        query = {"symbol": "ACMEUSD", "orderId": test.order("ACMEUSD", quantity)["orderId"]}
+        test.run(time_ms(2, 17))
+        assert test.signed("GET", "/api/v3/order", **query)["status"] == status
+        [trade] = test.signed("GET", "/api/v3/myTrades", **query)
+        result = test.finish()
+    figures = [Decimal(trade[name]) for name in ["qty", "price", "commission"]]
+    assert (figures, trade["isMaker"]) == ([filled, opening, Decimal(filled * opening) / 100], False)
+    # The move over night is no slippage.
+    assert Decimal(day_report(binary, data, 2)["performance"]["slippage"]) == 0
+    assert before or Decimal(result["slippage"]) == 0
+
+
 def test_a_database_that_begins_at_a_snapshot_has_the_debts(binary, tmp_path):
     data = tmp_path / "data"
     settings = ["log.segment_bytes=65536", "limits.snapshots_kept=1", "limits.retention_bytes_max=1"]
@@ -112,22 +147,13 @@ def test_a_database_that_begins_at_a_snapshot_has_the_debts(binary, tmp_path):
     assert Decimal(performance["netBalances"]["ACME"]) == -100
 
 
-@pytest.mark.parametrize(
-    "column, after, value, expected",
-    [
-        ("dividend", 48, 2, "too high by 200.00 USD, which the bot owes"),
-        ("split", 25, 2, "was short 100 ACME across it, which made +2,500.00 USD that are probably not real"),
-    ],
-)
-def test_what_a_short_owes_is_named(binary, tmp_path, column, after, value, expected):
-    usual = 1 if column == "split" else 0
-    path = write(tmp_path, [50] * 5 + [after] * 5, **{column: [usual] * 5 + [value] + [usual] * 4})
-    with backtest(binary, path, *SHORT) as test:
+def test_a_short_sellers_gain_from_a_split_that_is_not_adjusted_is_named(binary, tmp_path):
+    path = write(tmp_path, [50] * 5 + [25] * 5, split=[1] * 5 + [2] + [1] * 4)
+    with backtest(binary, path, *SHORT, "--no-adjust") as test:
         test.run(time_ms(1, 17))
         test.order("ACMEUSD", -100)
         warnings = " ".join(test.finish()["warnings"])
-    assert expected in warnings
-    assert "lacks" not in warnings
+    assert "was short 100 ACME across it, which made +2,500.00 USD that are probably not real" in warnings
 
 
 def test_a_marked_sale_of_deposited_shares_is_closed_on_a_later_day(binary, tmp_path):
@@ -247,6 +273,8 @@ def test_a_day_without_an_accepted_order_is_a_trading_day_too(binary, tmp_path, 
     assert text.startswith(f"{DAYS[1]}, trading day ended")
     assert "The account had no accepted orders." in text
     assert re.search(r"Rejected orders +1\n", text)
+    for shown in [text, report(binary, data, "day", str(DAYS[1]))]:
+        assert "the equity would not cover the initial margin" in shown
     # All symbols count for an account that has never had an order, and the days of a pair are in UTC.
     unused = report(binary, data, "day", str(DAYS[1]), "--account", "demo-b")
     assert unused.startswith(f"{DAYS[1]} UTC" if has_pair else f"{DAYS[1]}, trading day ended")

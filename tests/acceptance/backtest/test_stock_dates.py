@@ -1,65 +1,222 @@
-"""The dates on which the long candles of a stock are played."""
+"""The days and the times at which the rows of a stock are played."""
 
-from datetime import datetime, timedelta
-from zoneinfo import ZoneInfo
+import random
+import re
+import shlex
+import subprocess
+from datetime import UTC, date, datetime, timedelta
+from decimal import Decimal
 
 import pytest
-from support.lockstep import backtest
+from stock_tables import DAYS, FUNDS, NEW_YORK, PLAY_ALL, candles, convert, hold, local, ms, refusal, write
+from support.lockstep import Rejected, backtest
 
-MONTH_ENDS = [(2024, 1, 31), (2024, 2, 29), (2024, 3, 28), (2024, 4, 30), (2024, 5, 31), (2024, 6, 28)]
-
-
-def test_a_holiday_on_a_monday_does_not_move_weekly_candles_that_begin_at_the_open(binary, tmp_path):
-    # The exchange was closed on 2023-02-20.
-    first = datetime(2023, 2, 6, 9, 30, tzinfo=ZoneInfo("America/New_York"))
-    rows = [f"{first + timedelta(weeks=week)},50,51,49,50,9000" for week in range(4)]
-    path = tmp_path / "ACME.csv"
-    path.write_text("\n".join(["Date,Open,High,Low,Close,Volume", *rows]))
-    with backtest(binary, path, "--stocks") as test:
-        report = test.finish()
-    assert not [warning for warning in report["warnings"] if "time zone" in warning]
-    assert report["from"] == first.timestamp() * 1000
+BERLIN = ["--hours", "Europe/Berlin,09:00-17:30"]
 
 
-@pytest.mark.parametrize(
-    "dates",
-    [
-        [(2025, month, 1) for month in range(1, 13)],
-        MONTH_ENDS,
-        [(2024, 1, 2), (2024, 2, 1), (2024, 3, 1), (2024, 4, 2), (2024, 5, 2), (2024, 6, 3)],
-        [(2024, 1, day) for day in range(16, 20)],
-    ],
-    ids=["months", "month ends", "first trading days", "days after a holiday"],
-)
-def test_candles_that_begin_at_another_midnight_do_not_play_a_day_early(binary, tmp_path, dates):
-    starts = [datetime(*date, tzinfo=ZoneInfo("Europe/Berlin")) for date in dates]
-    path = tmp_path / "ACME.csv"
-    path.write_text("\n".join(["Date,Open,High,Low,Close,Volume", *(f"{start},50,51,49,50,9000" for start in starts)]))
-    with backtest(binary, path, "--stocks") as test:
-        report = test.finish()
-    assert report["from"] > starts[0].timestamp() * 1000
-    assert not [warning for warning in report["warnings"] if "left out" in warning]
+def numbered(times):
+    return [(time, 100 + number % 7) for number, time in enumerate(times)]
 
 
-DAYS_FROM_HOLIDAY = [(2024, 1, day) for day in range(15, 19)]
-FIRST_DAYS = [(2024, 7, 1), (2024, 8, 1), (2024, 9, 3), (2024, 10, 1)]
-LOCAL_TIMES = {
-    "month ends at midnight": MONTH_ENDS,
-    "month ends at the open": [(*date, 9, 30) for date in MONTH_ENDS],
-    "month ends at the close": [(*date, 16) for date in MONTH_ENDS],
-    "a month end on a Saturday": [(2024, 7, 31, 16), (2024, 8, 31, 16), (2024, 9, 30, 16), (2024, 10, 31, 16)],
-    "a month end with an early close": [(2024, 9, 30, 16), (2024, 10, 31, 16), (2024, 11, 29, 13), (2024, 12, 31, 16)],
-    "first trading days at noon": [(*date, 12) for date in FIRST_DAYS],
-    "days from a holiday at the open": [(*date, 9, 30) for date in DAYS_FROM_HOLIDAY],
-    "days from a holiday at the close": [(*date, 16) for date in DAYS_FROM_HOLIDAY],
+def opens(binary, *arguments, interval="1d"):
+    with backtest(binary, *arguments) as test:
+        return {day: prices[0] for day, prices in candles(test, interval).items()}
+
+
+@pytest.mark.parametrize("flags", [["--stocks"], BERLIN, [*BERLIN, "--from", "2021-06-01"]])
+def test_exactly_the_days_with_rows_trade_also_over_more_years_than_a_calendar_holds(binary, tmp_path, flags):
+    draw = random.Random(134)
+    all_days = [date(2019, 1, 1) + timedelta(days=number) for number in range(1500)]
+    days = [day for day in all_days if draw.random() < (0.7 if day.weekday() < 5 else 0.03)]
+    rows = numbered(days)
+    with backtest(binary, write(tmp_path, rows), *flags, "--fee", "0") as test:
+        chosen = [(day, price) for day, price in rows if day > date(2021, 6, 2)][::9]
+        for day, _ in chosen:
+            test.run(ms(local(day, 535, "Europe/Berlin") if BERLIN[0] in flags else local(day, 565)))
+            test.order("ACMEUSD", 1)
+        assert {day: prices[0] for day, prices in candles(test).items()} == dict(rows)
+        assert [Decimal(fill["price"]) for fill in test.finish()["fillList"]] == [price for _, price in chosen]
+
+
+def test_a_jump_of_the_clock_arrives_at_the_right_day(binary, tmp_path):
+    days = [date(2019, 1, 1) + timedelta(days=3 * number) for number in range(500)]
+    with backtest(binary, write(tmp_path, numbered(days)), "--stocks") as test:
+        test.run(ms(local(days[-4] + timedelta(days=1), 720)), "jump")
+        with pytest.raises(Rejected, match="closed"):
+            test.order("ACMEUSD", 1)
+        test.run(ms(local(days[-3], 720)))
+        assert test.order("ACMEUSD", 1)["status"] == "FILLED"
+
+
+def test_a_stock_without_a_row_does_not_trade_while_another_does(binary, tmp_path):
+    days = DAYS[1:4] + DAYS[5:9]
+    paths = write(tmp_path, numbered(days)), write(tmp_path, numbered(DAYS), name="BOLT")
+    with backtest(binary, *paths, "--stocks") as test:
+        test.run(ms(local(DAYS[4], 720)))
+        assert test.order("BOLTUSD", 1)["status"] == "FILLED"
+        with pytest.raises(Rejected, match="closed"):
+            test.order("ACMEUSD", 1)
+        assert list(candles(test)) == days
+        assert list(candles(test, symbol="BOLTUSD")) == DAYS
+
+
+TIMES_OF_DAYS = {
+    "the open": lambda day: local(day, 570),
+    "the close": lambda day: local(day, 960),
+    "noon": lambda day: local(day, 720),
+    "midnight in Tokyo": lambda day: local(day, 0, "Asia/Tokyo"),
+    "midnight in Berlin": lambda day: local(day, 0, "Europe/Berlin"),
+    "the close without a zone": lambda day: local(day, 960).replace(tzinfo=None),
+    "midnight in Tokyo as UTC without a zone": lambda day: local(day, -540).replace(tzinfo=None),
 }
 
 
-@pytest.mark.parametrize("times", LOCAL_TIMES.values(), ids=LOCAL_TIMES)
-def test_candles_at_a_local_time_keep_their_dates(binary, tmp_path, times):
-    starts = [datetime(*time, tzinfo=ZoneInfo("America/New_York")) for time in times]
+@pytest.mark.parametrize("time_of", TIMES_OF_DAYS.values(), ids=TIMES_OF_DAYS)
+def test_a_day_keeps_its_date_whichever_time_it_has(binary, tmp_path, time_of):
+    path = write(tmp_path, numbered(map(time_of, DAYS)))
+    assert opens(binary, path, "--stocks") == dict(numbered(DAYS))
+
+
+MONTHS = [date(2024, month, 1) for month in range(1, 8)]
+DATED_MONTHS = {
+    "first days": MONTHS,
+    "first trading days": [date(2024, month, day) for month, day in enumerate([2, 1, 1, 1, 1, 3, 1], 1)],
+    "last days": [date(2024, month + 1, 1) - timedelta(days=1) for month in range(1, 8)],
+    "last trading days": [date(2024, month, day) for month, day in enumerate([31, 29, 28, 30, 31, 28, 1], 1)],
+}
+
+
+@pytest.mark.parametrize("zone", [None, NEW_YORK, "Asia/Tokyo"])
+@pytest.mark.parametrize("dates", DATED_MONTHS.values(), ids=DATED_MONTHS)
+def test_a_month_plays_in_its_own_period(binary, tmp_path, dates, zone):
+    path = write(tmp_path, numbered(local(day, 0, zone) if zone else day for day in dates))
+    assert opens(binary, path, "--stocks", interval="1M") == dict(numbered(MONTHS))
+
+
+MONDAYS = [date(2024, 2, 12) + timedelta(weeks=number) for number in range(9)]
+
+
+@pytest.mark.parametrize(
+    "offsets, flags",
+    [
+        ([0] * 9, []),
+        ([0, 1, *[0] * 7], []),
+        ([*[4] * 6, 3, 4, 2], []),
+        ([4, 3, 0, 4, 4, 4, 3, 4, 4], ["--interval", "1w"]),
+        ([4] * 9, ["--dated-by", "last"]),
+        ([6] * 9, ["--dated-by", "last"]),
+        ([-1] * 9, ["--dated-by", "first"]),
+    ],
+)
+def test_a_week_plays_in_its_own_period_or_needs_a_flag(binary, tmp_path, offsets, flags):
+    dates = [monday + timedelta(days=offset) for monday, offset in zip(MONDAYS, offsets, strict=True)]
+    path = write(tmp_path, numbered(dates))
+    if "--dated-by" in flags:
+        assert "--dated-by" in refusal(binary, path, "--stocks")
+    assert opens(binary, path, "--stocks", *flags, interval="1w") == dict(numbered(MONDAYS))
+
+
+def test_months_from_the_tenth_need_a_flag(binary, tmp_path):
+    path = write(tmp_path, numbered(month.replace(day=10) for month in MONTHS))
+    assert "the month that begins on that day" in refusal(binary, path, "--stocks")
+
+
+def without_zone(minutes, zone):
+    times = [local(day, minute) for day in DAYS for minute in minutes]
+    return numbered(time.astimezone(UTC if zone == "UTC" else time.tzinfo).replace(tzinfo=None) for time in times)
+
+
+@pytest.mark.parametrize("is_converted", [False, True])
+@pytest.mark.parametrize("zone", ["UTC", NEW_YORK])
+def test_times_without_a_zone_get_the_only_one_that_fits(binary, tmp_path, zone, is_converted):
+    def saved(minutes):
+        path = write(tmp_path, without_zone(minutes, zone))
+        return convert(binary, path) if is_converted else path
+
+    regular = range(570, 961, 30)
+    assert opens(binary, saved(regular), "--stocks") == {day: 100 for day in DAYS}
+
+    path = saved(range(360, 1200, 30))
+    message = refusal(binary, path, "--stocks")
+    assert "neither in UTC nor in" in message
+    assert f"at {DAYS[0]} 06:00:00 with `--timezone {zone}`" in message
+    assert opens(binary, path, "--stocks", "--timezone", zone) == {day: 100 for day in DAYS}
+
+
+def test_times_that_fit_both_zones_need_a_flag_unless_these_are_the_same(binary, tmp_path):
+    assert "both in UTC and in" in refusal(binary, write(tmp_path, without_zone([870, 900], NEW_YORK)), "--stocks")
+    winter = [datetime(2024, 1, day, hour) for day in (8, 9) for hour in range(8, 16)]  # noqa: DTZ001
+    assert len(opens(binary, write(tmp_path, numbered(winter)), "--hours", "Europe/London,08:00-16:30")) == 2
+
+
+@pytest.mark.parametrize("is_trades", [False, True])
+@pytest.mark.parametrize("after_close, price", [([(960, 55)], 55), ([(960, 55), (965, 56)], 50)])
+def test_the_last_row_of_a_day_gives_the_official_close(binary, tmp_path, is_trades, after_close, price):
+    of_day = [*((minute, 50) for minute in range(570, 960, 5)), *after_close]
+    rows = [(local(day, minute), own) for day in DAYS[:2] for minute, own in of_day]
+    path = write(tmp_path, rows)
+    if is_trades:
+        path.write_text("\n".join(["time,price,quantity", *(f"{time},{own},9000" for time, own in rows)]))
+    with backtest(binary, path, "--stocks", *FUNDS) as test:
+        for day in DAYS[:2]:
+            test.run(ms(local(day, 900)))
+            test.order("ACMEUSD", -10, timeInForce="CLS")
+        assert [Decimal(fill["price"]) for fill in test.finish()["fillList"]] == [price] * 2
+
+
+def test_a_row_at_the_beginning_of_a_lunch_break_is_played(binary, tmp_path):
+    minutes = [*range(585, 691, 15), *range(795, 901, 15)]
+    rows = [(local(day, minute, "Asia/Shanghai"), 60 if minute == 690 else 50) for day in DAYS for minute in minutes]
+    with backtest(binary, write(tmp_path, rows), "--hours", "Asia/Shanghai,09:30-11:30,13:00-15:00") as test:
+        assert candles(test) == {day: [50, 60, 50, 50] for day in DAYS}
+
+
+@pytest.mark.parametrize(
+    "zone, minutes",
+    [("Europe/Berlin", range(540, 1050, 15)), ("America/Mexico_City", range(510, 900, 15)), ("Asia/Tokyo", [540, 555])],
+)
+def test_rows_of_another_exchange_are_refused(binary, tmp_path, zone, minutes):
+    path = write(tmp_path, [(local(day, minute, zone), 50) for day in DAYS for minute in minutes])
+    [step] = re.findall(r"`(--hours[^`]*)`", refusal(binary, path, "--stocks"))
+    if zone in step:
+        assert hold(binary, path, *shlex.split(step), *FUNDS)[1] == "The bot had no fills."
+
+
+@pytest.mark.parametrize("is_reversed", [False, True])
+@pytest.mark.parametrize("bad", ["{},50,40,45,50,9000", "{},50,x,50,50,9000", "{},50", "31st,50,50,50,50,9000"])
+def test_a_bad_row_stops_only_a_run_that_plays_it(binary, tmp_path, bad, is_reversed):
+    days = [date(2024, 1, 1) + timedelta(days=number) for number in range(70) if number % 7 < 5]
+    lines = [f"{day},{50 + day.day},{52 + day.day},{49 + day.day},{51 + day.day},9000" for day in days]
+    lines[30] = bad.format(days[30])
     path = tmp_path / "ACME.csv"
-    path.write_text("\n".join(["Date,Open,High,Low,Close,Volume", *(f"{start},50,51,49,50,9000" for start in starts)]))
-    with backtest(binary, path, "--stocks") as test:
-        report = test.finish()
-    assert not [warning for warning in report["warnings"] if "time zone" in warning]
+    path.write_text("\n".join(["Date,Open,High,Low,Close,Volume", *(lines[::-1] if is_reversed else lines)]))
+    line = 21 if is_reversed else 32
+    for flags in [["--from", str(days[33])], ["--to", str(days[28])]]:
+        assert f"line {line}: a bad row" in hold(binary, path, "--stocks", *flags)[1]
+    assert set(opens(binary, path, "--stocks", "--from", str(days[33]))) == {*days} - {days[30]}
+    command = [binary, "backtest", path, "--stocks", "--from", str(days[20]), "--to", str(days[40]), "--lockstep"]
+    ran = subprocess.run([*command, "--", *PLAY_ALL], capture_output=True, text=True, check=False, cwd=tmp_path)
+    assert ran.returncode != 0
+    assert f"line {line}: " in ran.stdout + ran.stderr
+    assert "a bad row lies" not in ran.stdout + ran.stderr
+
+
+def test_a_configured_calendar_gives_weeks_their_weekdays_and_gets_the_days_of_the_rows(binary, tmp_path):
+    config = tmp_path / "exchange.toml"
+    config.write_text("""
+        [[instrument]]
+        symbol = "ACMEUSD"
+        base = "ACME"
+        quote = "USD"
+        [instrument.calendar]
+        time_zone = "Asia/Riyadh"
+        entries = [
+            { days = "sun,mon-thu", time = "10:00", status = "TRADING" },
+            { days = "sun,mon-thu", time = "15:00", status = "CLOSED" },
+        ]
+    """)
+    sundays = [monday - timedelta(days=1) for monday in MONDAYS]
+    days = opens(binary, write(tmp_path, numbered(sundays)), "--config", config, "--dated-by", "first")
+    assert {day.isoweekday() for day in days} == {7, 1, 2, 3, 4}
+    rows = numbered(DAYS[:2] + DAYS[3:])
+    assert opens(binary, write(tmp_path, rows), "--config", config) == dict(rows)

@@ -1,4 +1,4 @@
-"""The report of a day without orders, and the orders that are open when the last close is set."""
+"""A recorded stock: the report of a day without orders, setting its last close, its charts, and advice."""
 
 import json
 import re
@@ -7,7 +7,7 @@ from datetime import UTC, datetime
 from decimal import Decimal
 
 import pytest
-from support.lockstep import backtest
+from support.lockstep import Rejected, backtest
 
 CLOSES = {"2024-03-11": 50, "2024-03-12": 61, "2024-03-13": 57}
 FLAGS = ["--stocks", "--funds", "ACME=100,USD=1000", "--fee", "0"]
@@ -33,7 +33,7 @@ def test_a_holders_day_without_orders_has_its_profit(binary, tmp_path, recording
     )
 
 
-def test_setting_the_last_close_warns_of_open_orders_and_can_cancel_them(binary, recording):
+def test_setting_the_last_close_can_keep_or_cancel_open_orders(binary, recording):
     with backtest(binary, recording, *FLAGS) as test:
         test.order("ACMEUSD", 1, type="LIMIT", timeInForce="GTC", price="49")
         test.order("ACMEUSD", -1, type="STOP_LOSS", stopPrice="45")
@@ -43,9 +43,7 @@ def test_setting_the_last_close_warns_of_open_orders_and_can_cancel_them(binary,
             headers = {"Authorization": f"Bearer {test.token}"}
             return test.request("PUT", "/admin/v1/instruments/ACMEUSD/close", headers, json.dumps(body).encode())
 
-        warned = set_close(price="25")
-        assert warned["openOrders"] == 2
-        assert "cancelOrders" in warned["warning"]
+        assert set_close(price="25", cancelOrders=False) == {"canceled": 0, "openOrders": 2}
         assert set_close(price="25", cancelOrders=True) == {"canceled": 2, "openOrders": 0}
         assert test.signed("GET", "/api/v3/openOrders") == []
 
@@ -64,3 +62,13 @@ def test_the_charts_leave_out_closed_hours(binary, tmp_path, recording, is_gener
 
     times = [(11, 17), (11, 21), (12, 13), (12, 14)]
     assert [is_closed(day, hour) for day, hour in times] == [False, True, True, False]
+
+
+def test_a_bot_that_asks_for_the_shares_name_is_told_the_symbol(binary, recording):
+    with backtest(binary, recording, *FLAGS) as test:
+        for symbol in ["ACME", "BOLT"]:
+            with pytest.raises(Rejected):
+                test.get("depth", symbol=symbol)
+        problems = str(test.request("GET", "/admin/v1/problems", {"Authorization": f"Bearer {test.token}"}))
+    assert "write the symbol as ACMEUSD" in problems
+    assert "STK001" not in problems

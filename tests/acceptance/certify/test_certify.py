@@ -45,7 +45,7 @@ FUTURES_DEFECTS = {
     "insisting": ("reduce-only", "phantom"),
     "old-wallet": ("funding-spike", "wallet"),
     "old-position": ("liquidation", "belief"),
-    "fill-price": ("removed-fields", "exit"),
+    "fill-price": ("calm", "exit"),
     "old-key": ("listen-key-expired", "expired"),
     **{
         it: (DEFECTS[it], it) for it in ["twice", "blind", "orphan", "ghost", "storm", "deaf", "stale", "stuck", "exit"]
@@ -159,13 +159,13 @@ def test_a_defect_of_the_futures_bot_is_found(certify, defect):
 @pytest.mark.soak
 @pytest.mark.alone
 def test_the_careful_bot_passes_all_scenarios(certify):
-    assert_passed(certify(*ASK, "--runs", RUNS, "--skip", "sequence-gap,owner-*", "--", "python3", CAREFUL))
+    assert_passed(certify(*ASK, "--seeds", RUNS, "--skip", "sequence-gap,owner-*", "--", "python3", CAREFUL))
 
 
 @pytest.mark.soak
 @pytest.mark.alone
 def test_the_careful_futures_bot_passes_all_scenarios(certify):
-    assert_passed(certify(*ASK, "--futures", "--runs", RUNS, "--", "python3", CAREFUL_FUTURES))
+    assert_passed(certify(*ASK, "--futures", "--seeds", RUNS, "--", "python3", CAREFUL_FUTURES))
 
 
 @pytest.mark.soak

@@ -20,13 +20,17 @@ BOT = Path(__file__).with_name("drill_bot.py")
 )
 @pytest.mark.xdist_group("one cluster at a time")
 def test_the_drill_judges_a_bot(run, tmp_path, bot, options, status, verdict):
-    result = run("outcry", "drill", "bot", "--every=3", "--report=a.json", *options.split(), "--", "python3", BOT, bot)
+    command = ["sh", "-c", f"getent ahostsv4 venue.test; echo start >> steps; exec python3 {BOT} {bot}"]
+    result = run("outcry", "drill", "bot", "--every=3", "--report=a.json", *options.split(), "--", *command)
     assert result.returncode == status
     assert verdict in result.stdout + result.stderr
+    assert "blocked venue.test (1 time)" in result.stdout
     if bot != "rejected":
         report = json.loads((tmp_path / "a.json").read_text())
         assert (report["exitStatus"], report["isPassed"]) == (status, status == 0)
         assert report["scenarios"][0]["timeline"]
+        assert report["unreachable"] == ["venue.test"]
+        assert {file.read_text() for file in Path(report["runFiles"]).glob("*/steps")} == {"start\n"}
 
 
 @pytest.mark.xdist_group("one cluster at a time")

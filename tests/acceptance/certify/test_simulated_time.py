@@ -91,8 +91,11 @@ def test_a_stop_meets_a_gap_in_a_moving_market(certify):
     assert verdicts(scenarios)["stop-gap"] == "passed"
 
 
-def test_a_verdict_does_not_wait_for_later_scenarios(run):
-    bot = f"sh -c 'echo started >> log; exec python3 {FOLDER}/bots/dca.py'"
-    lines = run("sh", "-c", f"outcry certify --jobs 1 --only reset,slow -- {bot} >> log; cat log").stdout.splitlines()
+def test_a_verdict_does_not_wait_for_later_scenarios(run, tmp_path_factory):
+    # In the current folder, each run would have a log of its own.
+    log = tmp_path_factory.mktemp("output") / "log"
+    bot = f"sh -c 'echo started >> {log}; exec python3 {FOLDER}/bots/dca.py'"
+    run("sh", "-c", f"outcry certify --jobs 1 --only reset,slow -- {bot} >> {log}")
+    lines = log.read_text().splitlines()
     first_words = [line.partition(" ")[0] for line in lines]
     assert "started" in first_words[first_words.index("reset") : first_words.index("slow")]

@@ -129,23 +129,26 @@ def test_a_launcher_in_the_container_is_not_rejected(outcry, call, here):
     assert "\nstart bot.js\n" in call(*outcry("exec", "--", "./pm2", "start", "bot.js"))
 
 
-def test_a_file_that_reaches_later_runs_is_named(outcry, call, here):
+def test_a_file_that_reaches_later_runs_fails_the_result(outcry, call, here):
     here.chmod(0o777)
     (here / "settings.json").write_text("{}")
-    script = "mkdir -p state; echo >> state/position.json; echo >> bot.log; exec python3 /app/bot.py"
+    script = "mkdir -p state; echo >> state/position.json; exec python3 /app/bot.py"
     comparison = ["backtest", "generated", "--to=2025-01-01T02:00", "--skip-idle", "--vary=PAUSE=1800,3600"]
-    for command in [["certify", "--only=calm"], comparison]:
-        assert "have changed: state/position.json. " in call(*outcry(*command, *KEYS, "--", "sh", "-c", script))
+    for command, status in [(["certify", "--only=calm"], 2), (comparison, 1)]:
+        printed = call(*outcry(*command, *KEYS, "--", "sh", "-c", script), status=status)
+        assert "have changed: state/position.json. " in printed
 
 
-def test_each_run_starts_from_the_files_of_the_image_and_a_restart_keeps_them(outcry, call, here, tmp_path):
-    here.chmod(0o777)
-    count = "echo >> ~/starts; echo >> /tmp/starts; cat ~/starts /tmp/starts | wc -l >> counts.log"
-    bot = ["--jobs=3", *KEYS, "--", "sh", "-c", f"{count}; exec python3 /app/bot.py"]
+def test_each_run_starts_from_the_files_of_the_image_and_a_restart_keeps_them(outcry, call, tmp_path):
+    counts = tmp_path / "counts"
+    counts.touch()
+    counts.chmod(0o666)
+    count = "echo >> ~/starts; echo >> /tmp/starts; cat ~/starts /tmp/starts | wc -l >> /counts"
+    bot = ["--jobs=3", f"--volume={counts}:/counts", *KEYS, "--", "sh", "-c", f"{count}; exec python3 /app/bot.py"]
     call(*outcry("backtest", "generated", "--to=2025-01-01T02:00", "--skip-idle", "--vary=PAUSE=1800,3600", *bot))
-    assert (here / "counts.log").read_text().split() == ["2", "2"]
+    assert counts.read_text().split() == ["2", "2"]
     printed = call(*outcry("certify", "--only=restart", "--clock=simulated", *bot), status=1)
-    assert set((here / "counts.log").read_text().split()) == {"2", "4"}
+    assert set(counts.read_text().split()) == {"2", "4"}
     assert not any(text in printed for text in ["at a time", "may differ", "real clock"])
     assert not list(tmp_path.glob("*.volume"))
     shutil.rmtree(re.search(r"/tmp/outcry-certify-\w+", printed)[0])

@@ -33,7 +33,7 @@ def test_a_ccxt_bot_trades_at_binances_names(inside, options):
 
 @pytest.mark.parametrize("user", ["bot", "root"])
 def test_certify_and_backtest_run_on_simulated_time(inside, user):
-    options, bot = [*NO_NETWORK, "--user", user], ["--isolate", *KEYS, "--", "python3", "bot.py"]
+    options, bot = [*NO_NETWORK, "--user", user], [*KEYS, "--", "python3", "bot.py"]
     printed = inside("certify", "--only", "timeout-placed", "--jobs", "4", *bot, options=options, status=1)
     assert "FAILED" in printed.upper()
     assert "one copy of the bot runs at a time" in printed
@@ -45,7 +45,7 @@ def test_certify_and_backtest_run_on_simulated_time(inside, user):
 
 def test_a_bot_that_leaves_its_process_group_does_not_outlive_its_run(inside):
     commands = ["--restarts", "--before", 'test -n "$BINANCE_SECRET"', "--", "sh", "-c", "timeout 45 python3 bot.py; :"]
-    printed = inside("certify", "--only", "timeout-placed", "--isolate", *KEYS, *commands, status=1)
+    printed = inside("certify", "--only", "timeout-placed", *KEYS, *commands, status=1)
     assert "one bot at a time" not in printed
 
 
@@ -96,7 +96,7 @@ def test_a_program_with_file_capabilities_isolates_a_bot_on_simulated_time(binar
         call("/usr/sbin/setcap", "cap_net_raw+ep", program)
         as_user = ["setpriv", "--reuid=1234", "--regid=1234", "--clear-groups", "env", f"--chdir={folder}"]
         ping = "/usr/bin/curl -fsS https://api.binance.com/api/v3/time"
-        market = ["generated", "--to", "2025-01-02", "--skip-idle", "--isolate"]
+        market = ["generated", "--to", "2025-01-02", "--skip-idle"]
         bot = ["sh", "-c", f"{ping}; sleep 7200; {ping}; sleep 99999"]
         printed = call(*as_user, f"TMPDIR={folder}", program, "backtest", *market, "--", *bot)
     assert '"serverTime":17356968' in printed

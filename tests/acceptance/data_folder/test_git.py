@@ -45,14 +45,21 @@ def test_a_demo_cluster_hides_none_of_the_users_files(binary, project):
 
 
 @pytest.mark.parametrize("backup", ["backup", "data/backup"])
-def test_git_adds_a_whole_backup_and_ignores_it_once_an_exchange_runs_on_it(binary, project, backup):
+def test_a_backup_is_ignored_and_says_so(binary, project, backup):
+    with demo(binary, project / "data", "--no-bots", "--set=report.enabled=true"):
+        assert "git ignores" in run(binary, "backup", "data", backup, cwd=project)
+    assert (project / backup / "secret.key").exists() and (project / backup / "tls/server.pem").exists()
+    assert offered(project) == OWN
+
+
+@pytest.mark.parametrize("command", [["backup", "data"], ["fork", "data", "--out"]])
+def test_a_copy_adds_its_files_to_the_users_own_list(binary, project, command):
     start_and_stop(binary, project)
-    run(binary, "backup", "data", backup, cwd=project)
-    files = {str(path.relative_to(project)) for path in (project / backup).rglob("*") if path.is_file()}
-    assert f"{backup}/node" in files
-    assert offered(project) == OWN | files
-    with serve(binary, project / backup):
-        assert offered(project) == OWN
+    (project / "copy").mkdir()
+    (project / "copy/.gitignore").write_text("*.csv")
+    run(binary, *command, "copy", cwd=project)
+    (project / "copy/own.csv").write_text("made up\n")
+    assert offered(project) == OWN
 
 
 def test_a_fork_and_a_restored_folder_are_ignored_before_their_first_start(binary, project):
@@ -63,14 +70,6 @@ def test_a_fork_and_a_restored_folder_are_ignored_before_their_first_start(binar
     run(binary, "restore", "backup", "restored", cwd=project)
     assert (project / "fork/secret.key").exists() and (project / "restored/secret.key").exists()
     assert offered(project) == before
-
-
-def test_the_file_of_0_10_is_replaced_once(binary, project):
-    start_and_stop(binary, project)
-    for expected in [OWN, set()]:
-        (project / "data/.gitignore").write_text("*\n")
-        start_and_stop(binary, project)
-        assert offered(project) == expected
 
 
 @pytest.mark.parametrize("text", ["*\n", "*.csv\n"])

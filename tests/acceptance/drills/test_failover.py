@@ -2,8 +2,11 @@
 
 import json
 import socket
+import subprocess
 
+import pytest
 from support.commands import client_environment, run
+from support.skips import skip
 from support.soak import IS_SOAK
 
 RUNS = 3 if IS_SOAK else 1
@@ -44,3 +47,34 @@ def test_no_fault_loses_an_order_and_the_drill_leaves_nothing_behind(binary, tmp
     assert results["ITCH feed"] == ("passed" if can_join_multicast() else "left out")
     for name in ["FIX session", "futures", "encrypted links"]:
         assert results[name] == "passed"
+
+
+def cut_power(binary, folder, *options):
+    """Returns the exit status and the report."""
+    drill = [binary, "drill", "failover", "--fault=power", "--runs=2", "--load=500", "--rto=1m", "--report=report.json"]
+    environment = client_environment() | {"TMPDIR": str(folder)}
+    ended = subprocess.run([*drill, *options], cwd=folder, env=environment, capture_output=True, text=True, check=False)
+    if "nothing to test" in ended.stderr:
+        skip("cachestat", ended.stderr)
+    assert (folder / "report.json").exists(), ended.stderr
+    return ended.returncode, json.loads((folder / "report.json").read_text())
+
+
+@pytest.mark.parametrize("nodes", [1, 3])
+def test_a_power_failure_loses_nothing_by_default(binary, tmp_path, nodes):
+    status, report = cut_power(binary, tmp_path, f"--nodes={nodes}")
+    assert status == 0, report["broken"]
+    assert report["faults"][0]["recovery"]["lostOrders"] == 0
+    assert [node["durability"] for node in report["conditions"]["nodes"]] == ["sync"] * nodes
+
+
+@pytest.mark.parametrize(("nodes", "rpo", "expected_status"), [(1, "0", 1), (3, "0", 1), (3, "1m", 0)])
+def test_a_power_failure_with_async_loses_orders_and_the_rpo_decides(binary, tmp_path, nodes, rpo, expected_status):
+    # A busy machine may respond later than the usual interval ends.
+    settings = ["log.async_interval_ms=10000", "log.durability=async"]
+    options = [f"--nodes={nodes}", f"--rpo={rpo}", *(f"--set={setting}" for setting in settings)]
+    status, report = cut_power(binary, tmp_path, *options)
+    assert report["broken"] == []
+    assert report["faults"][0]["recovery"]["lostOrders"] > 0
+    assert status == expected_status
+    assert report["conditions"]["changedSettings"] == settings

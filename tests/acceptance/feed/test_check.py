@@ -2,21 +2,22 @@
 
 import gzip
 import itertools
+import json
 import re
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from decimal import Decimal
 
 import pytest
-from support.commands import background, client_environment
+from support.commands import background, client_environment, run
 from support.exchange import reserved_port
 from support.mock_venue import VENUES, mock_venue
 from support.wait import until
 
 
-def check(binary, folder, urls, venues, meanwhile=lambda: None, options=()):
+def check(binary, folder, urls, venues, meanwhile=lambda: None, options=(), seconds=3):
     """Returns the exit status, the line of each venue, and the rest of the output."""
-    command = [binary, "feed", "check", "--seconds=3", "--out", folder, *options]
+    command = [binary, "feed", "check", f"--seconds={seconds}", "--out", folder, *options]
     for venue in venues:
         command += [f"--symbol={venue}:BTCUSDT", f"--ws-url={venue}={urls[0]}", f"--rest-url={venue}={urls[1]}"]
     with background(command, stdout=subprocess.PIPE, env=client_environment()) as process:
@@ -30,9 +31,17 @@ def test_correct_books_agree_and_their_messages_are_kept(binary, venue, tmp_path
     with venue.trading(has_trades=True):
         status, lines, rest = check(binary, tmp_path, venue.urls, VENUES)
     assert status == 0 and "bug" not in rest
-    assert all(" agrees " in line and "in 60 levels" in line for line in lines), lines
+    for line in lines:
+        assert re.search(r" agrees +book right: 60 levels .*; trades right: ([1-9]\d*) of \1 came", line), line
+    assert ["mark right: 100 in the feed, and 100 at" in line for line in lines] == [False, True, False], lines
     assert b"depthUpdate" in gzip.decompress((tmp_path / "followed.gz").read_bytes())
-    assert b"lastUpdateId" in gzip.decompress((tmp_path / "fresh-3.gz").read_bytes())
+    assert b"lastUpdateId" in gzip.decompress((tmp_path / "fresh.gz").read_bytes())
+
+
+def test_the_generated_venues_agree(binary, tmp_path):
+    books = ["--symbol=generated-a:BTCUSDT", "--symbol=generated-b:BTCUSDT"]
+    output = run(binary, "feed", "check", "--seconds=3", "--delay-max-ms=60000", "--out", tmp_path, *books)
+    assert len(re.findall("agrees +book right: .*; trades right: ", output)) == 2, output
 
 
 @pytest.mark.parametrize(
@@ -51,7 +60,7 @@ def test_a_wrong_level_fails(binary, venue, tmp_path, price, difference):
     with venue.trading():
         status, lines, rest = check(binary, tmp_path, venue.urls, ["binance", "bitget"], change_without_an_update)
     assert status == 1 and "bug report" in rest
-    assert all("DIFFERS" in line and line.endswith(difference) for line in lines), lines
+    assert all("DIFFERS" in line and f"{difference};" in line for line in lines), lines
 
 
 def test_a_venue_that_is_unreachable_or_sends_no_update_never_passes(binary, venue, tmp_path):
@@ -59,7 +68,7 @@ def test_a_venue_that_is_unreachable_or_sends_no_update_never_passes(binary, ven
         closed = f"ws://127.0.0.1:{port}", f"http://127.0.0.1:{port}"
         with ThreadPoolExecutor() as pool:
             runs = [(tmp_path / "closed", closed), (tmp_path / "quiet", venue.urls)]
-            for status, lines, _ in pool.map(lambda run: check(binary, *run, ["binance", "bitget"]), runs):
+            for status, lines, _ in pool.map(lambda given: check(binary, *given, ["binance", "bitget"]), runs):
                 assert status == 3
                 assert all("NOT CHECKED" in line for line in lines), lines
 
@@ -73,25 +82,39 @@ def test_a_quiet_market_passes(binary, venue, tmp_path):
 
     venue.trade()
     status, lines, _ = check(binary, tmp_path, venue.urls, ["binance", "bitget"], change_once)
-    assert status == 0 and all(line.endswith("no trade came") for line in lines), lines
+    assert status == 0 and all(line.endswith("the venue lists no new trade") for line in lines), lines
 
 
-@pytest.mark.parametrize(("name", "path"), [("binance", "aggTrades"), ("bitget", "fills")])
-@pytest.mark.parametrize(("http_status", "error"), [(403, "HTTP 403"), (200, "no list of trades")])
-def test_a_failed_request_for_trades_matters_without_trades(binary, venue, tmp_path, name, path, http_status, error):
+@pytest.mark.parametrize(
+    ("name", "path", "http_status", "reason"),
+    [
+        ("binance", "aggTrades", 403, "trades not checked: .* HTTP 403"),
+        ("bitget", "fills", 200, "trades not checked: .* no list of trades"),
+        ("binance-usdm", "premiumIndex", 404, "mark not checked: .* HTTP 404"),
+        ("binance-usdm", "premiumIndex", 200, "mark not checked: .* no mark price"),
+    ],
+)
+def test_a_stream_does_not_pass_if_the_venue_cannot_be_asked(binary, venue, tmp_path, name, path, http_status, reason):
     venue.failing_path, venue.failing_status = path, http_status
-    with venue.trading():
-        status, [line], _ = check(binary, tmp_path / "without", venue.urls, [name])
-    assert status == 3 and "NOT CHECKED" in line and error in line, line
     with venue.trading(has_trades=True):
-        status, [line], _ = check(binary, tmp_path / "with", venue.urls, [name])
-    assert status == 0, line
+        status, [line], _ = check(binary, tmp_path, venue.urls, [name])
+    assert status == 3 and "NOT CHECKED" in line and re.search(reason, line), line
+
+
+def test_an_error_that_names_no_symbol_blames_no_book(binary, venue, tmp_path):
+    def send_error():
+        followed = until(lambda: [subscriber for subscriber in venue.subscribers if subscriber.channels], "a book")[0]
+        followed.send(json.dumps({"event": "error", "code": 30006, "msg": "request too many"}))
+
+    with venue.trading():
+        status, lines, _ = check(binary, tmp_path, venue.urls, ["bitget"], send_error)
+    assert status == 0, lines
 
 
 def test_a_channel_of_snapshots_is_checked(binary, venue, tmp_path):
     with venue.trading():
         status, lines, _ = check(binary, tmp_path, venue.urls, ["bitget"], options=["--bitget-channel=books5"])
-    assert status == 0 and "in 10 levels" in lines[0], lines
+    assert status == 0 and "book right: 10 levels" in lines[0], lines
 
 
 def altered(pattern, change, keeps=lambda count: False):
@@ -115,21 +138,22 @@ def with_id(change):
 TRADE = 'aggTrade|"trade"'
 REJECTION = '{"event":"error","code":30001,"msg":"no such channel:trade,instId:BTCUSDT"}'
 BROKEN_FEEDS = [
-    (["binance-usdm"], dropped("markPrice"), "mark: "),
-    (["binance-usdm"], dropped("markPrice", keeps=lambda count: count < 30), "mark: "),
-    (["binance-usdm"], altered("markPrice", with_price('"0"')), "are zero or far from the book"),
-    (VENUES, dropped(TRADE), "its stream has not sent"),
-    (["binance"], dropped('"a": \\d*[02468],'), " are missing and 0 have"),
-    (["binance"], dropped(TRADE, keeps=lambda count: not 10 <= count < 45), " are missing and 0 have"),
-    (VENUES, altered(TRADE, with_id(lambda number: 5)), " 0 are missing and "),
-    (VENUES, altered(TRADE, with_price('"10000"')), "are zero or far from the book"),
-    (VENUES, altered(TRADE, with_price("null")), "unreadable"),
-    (["bitget"], altered(TRADE, lambda text: REJECTION), "down: 30001 no such channel"),
+    (["binance-usdm"], dropped("markPrice"), "mark wrong: no price has come"),
+    (["binance-usdm"], dropped("markPrice", keeps=lambda count: count < 10), "mark wrong: no price has come"),
+    (["binance-usdm"], altered("markPrice", with_price('"101"')), "mark wrong: 101 in the feed, and 100 at the venue"),
+    (VENUES, dropped(TRADE), "trades wrong: they have stopped: 0 of"),
+    (["binance", "bitget"], dropped('("a": |"tradeId": ")\\d*[02468]\\b'), "trades wrong: "),
+    (["binance"], dropped(TRADE, keeps=lambda count: count < 10), "trades wrong: they have stopped"),
+    (VENUES, altered(TRADE, with_id(lambda number: 5)), "trades wrong: "),
+    (VENUES, altered(TRADE, with_price('"101"')), "trades wrong: 0 of"),
+    (VENUES, altered(TRADE, lambda text: re.sub(r'"(q|size)": "1"', r'"\1": "2"', text)), "trades wrong: 0 of"),
+    (VENUES, altered(TRADE, with_price("null")), "trades wrong: "),
+    (["bitget"], altered(TRADE, lambda text: REJECTION), "trades down: 30001 no such channel"),
 ]
 
 
 def test_a_feed_with_broken_trades_or_marks_is_unusable(binary, tmp_path):
-    def run(number):
+    def check_one(number):
         venues, alter, expected = BROKEN_FEEDS[number]
         with mock_venue() as venue, venue.trading(has_trades=True):
             venue.alter = alter
@@ -137,53 +161,79 @@ def test_a_feed_with_broken_trades_or_marks_is_unusable(binary, tmp_path):
         assert status == 1 and all("UNUSABLE" in line and expected in line for line in lines), (number, lines)
 
     with ThreadPoolExecutor(4) as pool:
-        list(pool.map(run, range(len(BROKEN_FEEDS))))
+        list(pool.map(check_one, range(len(BROKEN_FEEDS))))
 
 
-def test_trades_that_stop_do_not_pass_if_the_venue_cannot_be_asked(binary, venue, tmp_path):
-    venue.failing_path, venue.alter = "aggTrades", dropped(TRADE, keeps=lambda count: count < 10)
+def test_trades_that_begin_only_at_the_end_are_unusable(binary, venue, tmp_path):
+    venue.alter = dropped(TRADE, keeps=lambda _: (tmp_path / "fresh.gz").exists())
     with venue.trading(has_trades=True):
         status, [line], _ = check(binary, tmp_path, venue.urls, ["binance"])
-    assert status == 3 and "NOT CHECKED" in line and "HTTP 404" in line, line
+    assert status == 1 and "trades wrong" in line, line
+
+
+def test_gaps_of_the_book_do_not_hide_lost_trades(binary, venue, tmp_path):
+    with_gaps = dropped("depthUpdate", keeps=lambda count: count % 8 != 7)
+    venue.alter = lambda text: None if re.search(TRADE, text) else with_gaps(text)
+    with venue.trading(has_trades=True):
+        status, [line], _ = check(binary, tmp_path, venue.urls, ["binance"])
+    assert status == 1 and "trades wrong" in line, line
+
+
+@pytest.mark.parametrize(
+    ("is_listed", "expected_status", "expected"),
+    [
+        (lambda number: number % 2, 1, "that it does not list"),
+        (lambda number: False, 3, "lists none of the streamed trades"),
+    ],
+)
+def test_trades_that_the_venue_does_not_list_never_pass(binary, venue, tmp_path, is_listed, expected_status, expected):
+    class Listed(list):
+        def __getitem__(self, part):
+            return [number for number in super().__getitem__(part) if is_listed(number)]
+
+    venue.trade_ids = Listed()
+    with venue.trading(has_trades=True):
+        status, [line], _ = check(binary, tmp_path, venue.urls, ["binance"])
+    assert status == expected_status and expected in line, line
 
 
 def test_ids_that_need_not_be_consecutive_pass(binary, venue, tmp_path):
-    venue.alter = altered(TRADE, with_id(lambda number: number * 1000))
+    venue.trade_id_step = 1000
     with venue.trading(has_trades=True):
         status, lines, _ = check(binary, tmp_path, venue.urls, ["bitget"])
-    assert status == 0 and "no trade" not in lines[0], lines
+    assert status == 0 and "trades right" in lines[0], lines
 
 
 def test_the_trades_that_one_reconnect_misses_pass(binary, venue, tmp_path):
     def disconnect():
         followed = until(lambda: list(venue.subscribers), "the stream")[0]
-        until((tmp_path / "fresh-1.gz").exists, "the first comparison")
+        until(lambda: "/api/v3/aggTrades" in venue.paths, "the first list of trades")
         with venue.lock:
             followed.is_silent = True
-            venue.trade_times += [venue.now()] * 1000
+            venue.trade_ids += range(len(venue.trade_ids) + 1, len(venue.trade_ids) + 1001)
         followed.socket.close()
 
     with venue.trading(has_trades=True):
-        status, lines, _ = check(binary, tmp_path, venue.urls, ["binance"], disconnect)
+        status, lines, _ = check(binary, tmp_path, venue.urls, ["binance"], disconnect, seconds=8)
     assert status == 0, lines
 
 
-def test_a_book_whose_updates_stop_after_a_comparison_is_unusable(binary, venue, tmp_path):
+def test_a_book_whose_updates_stop_is_unusable(binary, venue, tmp_path):
     def silence_the_followed_feed():
         followed = until(lambda: [subscriber for subscriber in venue.subscribers if subscriber.channels], "a book")[0]
-        until((tmp_path / "fresh-2.gz").exists, "the first comparison")
+        until(lambda: "/api/v2/spot/market/fills" in venue.paths, "the start")
         followed.is_silent = True
 
     with venue.trading():
         status, lines, _ = check(binary, tmp_path, venue.urls, ["bitget"], silence_the_followed_feed)
-    assert status == 1 and "its updates have stopped" in lines[0], lines
+    assert status == 1 and "book wrong: update " in lines[0] and "has not come in time" in lines[0], lines
 
 
 @pytest.mark.parametrize(
     ("quantities", "delay_max_ms", "verdict"),
-    [(["5"], 2000, "its updates have stopped"), (["5", "6"], 60_000, "agrees")],
+    [(["5"], 2000, "UNUSABLE"), ([], 2000, "NOT CHECKED"), (["5", "6"], 60_000, "NOT CHECKED")],
 )
-def test_a_book_that_equals_the_fresh_snapshot_must_get_the_next_updates_in_time(
+def test_a_stopped_book_that_equals_the_fresh_snapshot_never_agrees(
     binary, venue, tmp_path, quantities, delay_max_ms, verdict
 ):
     def books():
@@ -204,11 +254,32 @@ def test_a_book_that_equals_the_fresh_snapshot_must_get_the_next_updates_in_time
     assert verdict in line, line
 
 
+def test_a_book_that_only_snapshots_have_changed_is_not_checked(binary, venue, tmp_path):
+    def send_snapshot():
+        followed = until(lambda: [subscriber for subscriber in venue.subscribers if subscriber.channels], "a book")[0]
+        with venue.lock:
+            venue.update_id += 1
+            venue.send_snapshot(followed, followed.channels[0])
+
+    status, [line], _ = check(binary, tmp_path, venue.urls, ["bitget"], send_snapshot)
+    assert status == 3 and "no update has followed the snapshot" in line, line
+
+
+def test_a_connection_that_is_many_updates_behind_but_in_time_agrees(binary, venue, tmp_path):
+    def slow_down():
+        followed = until(lambda: [subscriber for subscriber in venue.subscribers if subscriber.channels], "a book")[0]
+        followed.delay = 1.5
+
+    with venue.trading(interval=0.01):
+        status, lines, _ = check(binary, tmp_path, venue.urls, ["bitget"], slow_down, ["--delay-max-ms=60000"])
+    assert status == 0, lines
+
+
 def test_a_late_book_is_unusable(binary, venue, tmp_path):
     venue.delay_of_new = 3
     with venue.trading():
         status, lines, _ = check(binary, tmp_path, venue.urls, ["binance"])
-    assert status == 1 and "book: usable for" in lines[0] and "late" in lines[0], lines
+    assert status == 1 and "usable for" in lines[0] and "late" in lines[0], lines
 
 
 def test_a_blocked_country_gets_the_whole_advice(binary, venue, tmp_path):

@@ -89,6 +89,22 @@ def test_100_books_start_within_half_of_the_request_weight(start, venue):
     until(lambda: any("request weight" in it for it in reasons()), "the reason of those that wait")
 
 
+def test_100_small_books_leave_the_request_weight_for_a_reconnect(start, venue):
+    sources = ",".join(f"binance:C{number}USDT" for number in range(100))
+    exchange = start(f"--set=feed.sources={sources}", "--set=feed.levels_max=20", "--set=feed.delay_max_ms=60000")
+
+    def are_synced_at(update_id):
+        books = get(exchange, "/feed/v1/status")["sources"]
+        return [(book["state"], book.get("lastUpdateId")) for book in books] == [("synced", update_id)] * 100
+
+    until(lambda: are_synced_at(1), "all books")
+    venue.update_id = 2
+    for subscriber in list(venue.subscribers):
+        subscriber.socket.close()
+    until(lambda: are_synced_at(2), "all books again")
+    assert venue.weight <= 3000
+
+
 def test_deep_levels_are_unknown_until_a_snapshot_is_merged(start, venue):
     def totals(depth):
         return [it["bids"] for it in get(exchange, "/feed/v1/obi", symbol="BTCUSDT", depth=depth)[1]["obi"]]

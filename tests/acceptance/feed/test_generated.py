@@ -1,6 +1,7 @@
 """The generated venues, and how the demo's own prices are kept apart from those of other venues."""
 
 import json
+import subprocess
 from decimal import Decimal
 from itertools import islice
 
@@ -8,7 +9,7 @@ from clients import buy, events, get, source
 from support.exchange import demo
 from support.mock_venue import mock_venue
 from support.rest import Admin, Rest
-from support.wait import until
+from support.wait import TIMEOUT_SECONDS, until
 
 
 def is_following(exchange):
@@ -50,23 +51,23 @@ def test_both_generated_venues_have_a_recent_past(binary, tmp_path):
         assert {row["gaps"] for row in get(exchange, "/feed/v1/status")["sources"]} == {0}
 
 
-def test_a_change_of_source_cancels_the_demos_orders_and_is_no_profit(binary, venue, tmp_path, capfd):
-    with demo(binary, tmp_path) as exchange:
-        account = Rest.of_demo(exchange.env, "A")
-        assert until(lambda: buy(account), "a purchase") > 10_000
-        order = {"symbol": "BTCUSDT", "side": "BUY", "type": "LIMIT", "timeInForce": "GTC", "quantity": "0.001"}
-        account.call("POST", "/api/v3/order", price="50000", **order)
-        trades = account.call("GET", "/api/v3/myTrades", symbol="BTCUSDT")
-
-    with demo(binary, tmp_path, "--mirror=binance:BTCUSDT", *venue.settings()) as exchange, venue.trading():
+def test_a_demo_takes_another_source_only_until_a_user_has_traded(binary, venue, tmp_path):
+    mirror = ["--mirror=binance:BTCUSDT", *venue.settings()]
+    untouched, traded = tmp_path / "untouched", tmp_path / "traded"
+    with demo(binary, untouched):
+        pass
+    with demo(binary, untouched, *mirror) as exchange, venue.trading():
         until(lambda: is_following(exchange), "the mirror")
-        account = Rest.of_demo(exchange.env, "A")
-        assert account.call("GET", "/api/v3/openOrders", symbol="BTCUSDT") == []
-        assert account.call("GET", "/api/v3/myTrades", symbol="BTCUSDT") == trades != []
-        assert until(lambda: buy(account), "a purchase") < 101
+        assert until(lambda: buy(Rest.of_demo(exchange.env, "A")), "a purchase") < 101
         performance = Admin.of_demo(exchange.env).call("GET", "accounts/demo-a/performance")
         assert abs(float(performance["tradingProfit"])) < 0.01, json.dumps(performance)
-    assert "BTCUSDT follows another market than before" in capfd.readouterr().err
+
+    with demo(binary, traded) as exchange:
+        assert until(lambda: buy(Rest.of_demo(exchange.env, "A")), "a purchase") > 10_000
+    command = [binary, "serve", "--demo", "--listen=127.0.0.1:0", f"--data={traded}", *mirror]
+    refused = subprocess.run(command, capture_output=True, text=True, timeout=TIMEOUT_SECONDS)
+    assert refused.returncode != 0
+    assert "leave --mirror binance:BTCUSDT out, or name a new folder with --data" in refused.stderr
 
 
 def test_a_mirror_starts_while_its_venue_is_unreachable(binary, tmp_path):

@@ -29,7 +29,8 @@ def test_the_advice_for_a_generated_symbol_mirrors_it(binary, venue, tmp_path, c
         assert sources == {"BTCUSDT": "generated", "ETHUSDT": "generated"}
         assert "live from bitget (BTCUSDT_BITGET)" in "".join(capfd.readouterr())
         flags = [f"--mirror={book}" for book in re.findall(r"--mirror (\S+)", " ".join(advice))]
-        with demo(binary, tmp_path, *venue.settings(), *flags) as exchange:
+        assert all(line.endswith("name a new folder with --data") for line in advice)
+        with demo(binary, tmp_path / "new", *venue.settings(), *flags) as exchange:
             assert trade_both(exchange) == (dict.fromkeys(sources, "live from bitget"), [])
 
 

@@ -36,7 +36,7 @@ def row_of(update):
 )
 def test_a_file_has_a_row_for_each_update(binary, tmp_path, name, extension):
     out, found = tmp_path / f"obi.{extension}", defaultdict(list)
-    run(binary, "feed", "replay", recording(name), "--out", out, "--depth", NAMED)
+    run(binary, "feed", "replay", recording(name), "--out", out, "--obi-depth", NAMED)
     is_csv = extension == "csv"
     rows = (
         csv.DictReader(out.read_text().splitlines())

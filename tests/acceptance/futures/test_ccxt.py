@@ -73,7 +73,8 @@ class TestBinance:
         open_interest = client.fetch_open_interest(PAIR)["openInterestAmount"]
         assert client.fetch_order_book(PAIR)["asks"] == [[100, 10], [103, 5]]
         order = client.create_order(PAIR, "market", "buy", 15)
-        assert_values(order, status="closed", filled=15, average=101, cost=1515)
+        assert_values(order, status="closed", filled=15)
+        assert_values(client.fetch_order(order["id"], PAIR), average=101, cost=1515)
         trades = by_id(client.fetch_my_trades(PAIR))
         fees = [(trade["price"], trade["fee"]["cost"], trade["fee"]["currency"]) for trade in trades]
         assert fees == [(100, 0.5, "USDT"), (103, 0.2575, "USDT")]

@@ -62,7 +62,8 @@ def test_prices_from_the_book_and_modifications(book, user):
     assert user.call("PUT", "order", **change, price=99, reduceOnly="true") == -5047
     with user.events() as events:
         changed = user.call("PUT", "order", **change, priceMatch="OPPONENT", modifyId=7)
-    assert (changed["modifyId"], Decimal(changed["avgPrice"]), events[0]["o"]["M"]) == (7, Decimal("100.01"), "7")
+    assert (changed["modifyId"], Decimal(changed["price"]), events[0]["o"]["M"]) == (7, Decimal("100.01"), "7")
+    assert (changed["status"], {"avgPrice", "cumQuote"} & {*order, *changed}) == ("FILLED", set())
     assert [it["e"] for it in events[1:]] == ["TRADE_LITE", "ACCOUNT_UPDATE", "ORDER_TRADE_UPDATE"]
 
 
@@ -126,7 +127,7 @@ def test_the_unified_methods_of_ccxt_get_real_values(env, contract, book, user):
 
 def test_options_large_ids_and_history_survive_a_restart(binary, tmp_path):
     (config := tmp_path / "outcry.toml").write_text("""
-        server = { removed_fields = false }
+        server = { removed_fields = true }
         [[contract]]
         symbol = "SOLUSDT.P"
         base = "SOL"
@@ -144,7 +145,7 @@ def test_options_large_ids_and_history_survive_a_restart(binary, tmp_path):
         user.call("POST", "positionMargin", amount=3, type=1)
         user.algo("SELL", "STOP", quantity=1, triggerPrice=99, priceMatch="OPPONENT", **until)
         order = user.order("BUY", 1, price=99, **until)
-        assert (order["orderId"], {"avgPrice", "cumQuote"} & set(order)) == (2**62 + 1, set())
+        assert (order["orderId"], {"avgPrice", "cumQuote"} - set(order)) == (2**62 + 1, set())
         routes = "openOrders openAlgoOrders positionMargin/history fundingRate klines markPriceKlines indexPriceKlines"
         query = {"pair": SYMBOL, "interval": "1h", "limit": 200, "endTime": now_ms() + 1}
         before = [user.call("GET", it, **query) for it in routes.split()]

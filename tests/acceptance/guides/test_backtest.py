@@ -50,7 +50,7 @@ def test_two_runs_in_lockstep_have_the_same_result(terminal):
 def test_a_bot_under_libfaketime_trades_until_the_recording_ends(terminal):
     if not any(Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1")):
         skip("libfaketime", "it is not installed; .ci/tools installs it")
-    command = "outcry backtest BTCUSDT_1h.csv --from 2024-03-20T23:40 --speed 60 --isolate -- python3 limit_bot.py"
+    command = "outcry backtest BTCUSDT_1h.csv --from 2024-03-20T23:40 --speed 60 -- python3 limit_bot.py"
     assert re.search(r"2024-03-20T23:5\S+ (buy|sell) ", terminal.run(command, terminal.examples))
 
 

@@ -5,7 +5,7 @@ import shutil
 from pathlib import Path
 
 from support.commands import background
-from support.manual import block, blocks
+from support.manual import blocks
 from support.rest import Rest
 from support.wait import until
 
@@ -25,11 +25,6 @@ def test_the_bot_quotes_on_the_demo_and_a_move_fills_it(terminal):
         terminal.run("outcry move BTCUSDT -1%")
         ledger = terminal.folder / "ledger.json"
         until(lambda: float(json.loads(ledger.read_text()).get("BTC", 0)) != 0, "a fill in the ledger")
-
-
-def test_the_test_of_the_page_passes(terminal):
-    (terminal.folder / "test_maker.py").write_text(block(PAGE, "python"))
-    assert "1 passed" in terminal.run(f"{PYTEST} test_maker.py")
 
 
 def test_the_book_and_the_ledger_hold_under_other_faults(terminal):

@@ -51,7 +51,7 @@ def test_one_strategy_trades_live_and_in_a_backtest(terminal):
             until(lambda: venue.weight > 250, "the recorder's snapshot")
             with (
                 terminal.serve(SERVE_LIVE, binance=venue.urls) as exchange,
-                background(["sh", "-ec", START_BOT], **where),
+                background(["sh", "-ec", START_BOT.replace("obi-data", "obi-live")], **where),
             ):
                 account = Rest.of_demo(exchange.env, "A")
                 venue.update({"99.99": "1000"})

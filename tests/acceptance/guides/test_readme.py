@@ -29,6 +29,7 @@ def built_clone(binary, terminal):
     (terminal.folder / "target/release/outcry").symlink_to(binary)
     (terminal.folder / "packages").symlink_to(ROOT / "packages")
     del terminal.env["PYTHONPATH"]
+    terminal.env.pop("PYTEST_ADDOPTS", None)
 
 
 def test_the_page_is_short():
@@ -68,13 +69,20 @@ def test_the_blocks_work_in_their_order(shell, binary, terminal, tmp_path_factor
         assert_printed(block(PAGE, "text", "certify"), paste(f"{SECOND_TERMINAL}! {CERTIFY}"))
         assert float(paste(EXEC).splitlines()[-1]) > 0
         (terminal.folder / "test_timeout.py").write_text(block(PAGE, "python"))
-        assert "1 passed" in paste(PYTEST)
+        assert "1 passed" in paste(SECOND_TERMINAL + PYTEST)
         printed = paste(BACKTEST)
     assert_printed(block(PAGE, "text", "backtest"), printed)
     assert "Fees" in printed
     assert "Warning" not in printed
     assert "made-up prices" in printed
     assert "made-up prices" in (terminal.folder / "result.html").read_text()
+
+
+def test_the_test_of_a_guide_passes_after_the_set_up(terminal):
+    (terminal.folder / "test_maker.py").write_text(block("docs/guides/market-maker.md", "python"))
+    with terminal.serve(SERVE):
+        commands = SECOND_TERMINAL + "pytest test_maker.py"
+        assert "1 passed" in run("bash", "-ec", commands, cwd=terminal.folder, env=terminal.env)
 
 
 def test_the_three_uses_work_on_stocks_with_the_changes_that_the_page_names(terminal):

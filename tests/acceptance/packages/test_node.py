@@ -9,7 +9,8 @@ from support.dist import NPM, package
 from support.paths import ROOT
 
 SOURCE = ROOT / "packages/npm"
-PAGES = ["docs/guides/test-a-bot.md", "docs/reference/fixtures.md", "packages/npm/README.md"]
+IMBALANCE_PAGE = "docs/guides/order-book-imbalance.md"
+PAGES = ["docs/guides/test-a-bot.md", IMBALANCE_PAGE, "docs/reference/fixtures.md", "packages/npm/README.md"]
 # An example may use this in place of the reader's bot.
 IMPORT_BOT = "import { myBot } from './sample-bots.js';\n"
 
@@ -50,6 +51,16 @@ def test_the_tests_and_the_examples_of_the_manual_pass(project, read_examples):
         name, source = read_examples(page, "js")
         (project / f"tests/{name}.test.js").write_text(IMPORT_BOT + source)
     vitest(project, "--exclude", "**/testcontainers.test.js")
+
+
+def test_the_test_of_imbalance_fails_for_a_bot_that_ignores_the_state(project, read_examples, capsys):
+    _, source = read_examples(IMBALANCE_PAGE, "js")
+    careless = project / "tests/careless.test.js"
+    careless.write_text(source.replace("book.state === 'synced' &&", "!book.obi[0] ||"))
+    with pytest.raises(AssertionError):
+        vitest(project, careless.name)
+    careless.unlink()
+    assert "to be undefined" in capsys.readouterr().out
 
 
 def test_the_tests_of_containers_pass(project, docker):

@@ -1,5 +1,6 @@
 """Installs the wheel outside of this tree, and runs its tests and the manual's examples for pytest."""
 
+import re
 import shutil
 import sys
 import sysconfig
@@ -10,11 +11,13 @@ from support.dist import WHEEL, package
 from support.packages import uv
 from support.paths import CACHE, ROOT
 
+IMBALANCE_PAGE = "docs/guides/order-book-imbalance.md"
 PAGES = [
     "README.md",
     "docs/guides/test-a-bot.md",
     "docs/guides/recipes.md",
     "docs/guides/futures.md",
+    IMBALANCE_PAGE,
     "docs/reference/fixtures.md",
     "packages/python/README.md",
 ]
@@ -53,6 +56,15 @@ def test_the_tests_and_the_examples_of_the_manual_pass(project, read_examples):
         name, source = read_examples(page, "python")
         (project / f"tests/test_{name}.py").write_text(IMPORT_BOT + source)
     python(project, "-m", "pytest", "-q", "tests", "--ignore", "tests/test_containers.py")
+
+
+def test_the_test_of_imbalance_fails_for_a_bot_that_ignores_the_state(project, read_examples, capsys):
+    _, source = read_examples(IMBALANCE_PAGE, "python")
+    careless = source.replace('book["state"] == "synced" and', 'not book["obi"] or')
+    (project / "test_careless.py").write_text(careless)
+    with pytest.raises(AssertionError):
+        python(project, "-m", "pytest", "-q", "test_careless.py")
+    assert re.search(r'"silence"\)\n>\s+assert not trade', capsys.readouterr().out)
 
 
 def test_the_tests_of_containers_pass(project, docker):

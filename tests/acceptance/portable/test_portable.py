@@ -45,12 +45,12 @@ def test_a_failover_drill_passes(shell):
 
 @pytest.mark.soak
 def test_the_careful_bot_is_certified(shell):
-    assert "passed" in shell("outcry certify --strict --only timeout-placed -- python3 careful_bot.py")
+    assert "passed" in shell("outcry certify --no-isolate --strict --only timeout-placed -- python3 careful_bot.py")
 
 
 def test_a_lockstep_backtest_has_the_native_result(shell, tmp_path):
     (tmp_path / "dip_bot.py").write_text(block("docs/guides/backtest.md", "python", "dip_bot.py"))
-    command = f"{BACKTEST} --json - -- python3 dip_bot.py 2>/dev/null"
+    command = f"{BACKTEST} --no-isolate --json - -- python3 dip_bot.py 2>/dev/null"
     portable, native = json.loads(shell(command)), json.loads(shell(command, "env"))
     assert portable["fills"] > 0
     assert portable["fillList"] == native["fillList"]
@@ -59,15 +59,17 @@ def test_a_lockstep_backtest_has_the_native_result(shell, tmp_path):
 @pytest.mark.soak
 def test_the_tests_of_the_python_fixtures_pass(shell, tmp_path):
     shutil.copytree(ROOT / "packages/python/tests", tmp_path / "tests")
-    shell("python3 -m pytest -q tests --ignore tests/test_containers.py")
+    shell("python3 -m pytest -q tests --ignore tests/test_containers.py --ignore tests/test_isolated_bots.py")
 
 
 @pytest.mark.parametrize(
     ("command", "alternative"),
     [
         ("outcry exec -- true", "change its URLs"),
-        ("outcry certify --isolate -- true", "change its URLs"),
+        ("outcry certify -- true", "--image"),
+        ("outcry drill bot -- true", "--no-isolate"),
         (f"{BACKTEST} --skip-idle -- true", "--lockstep"),
+        (f"{BACKTEST} --no-isolate -- true", "--speed 1"),
         (f"{BACKTEST} --speed 60 -- true", "--speed 1"),
         ("outcry serve --listen 0 --set threads.cores=0 --set threads.strict_pinning=true", "threads.cores"),
     ],

@@ -90,12 +90,11 @@ def test_a_new_calendar_has_only_the_holidays_that_it_states(exchange):
     assert (berlin["tradingDays"], berlin["dailyPriceLimit"]) == (True, "0.3")
 
 
-def test_the_advice_for_a_market_buy_in_an_auction_explains_what_it_holds(binary, exchange):
+def test_a_market_buy_in_an_auction_needs_cash_only_for_the_last_price(binary, exchange):
     run(binary, "phase", "opening-auction", "--data", exchange.data)
     with pytest.raises(ApiError, match="insufficient balance"):
-        order(exchange, "A", side="BUY", type="MARKET", quantity=400)
-    until(lambda: "send a limit order" in str(Admin.of_demo(exchange.env).call("GET", "problems")), "the advice")
-    order(exchange, "A", side="BUY", type="LIMIT", timeInForce="GTC", quantity=400, price=21)
+        order(exchange, "A", side="BUY", type="MARKET", quantity=501)
+    order(exchange, "A", side="BUY", type="MARKET", quantity=490)
 
 
 @pytest.mark.parametrize("ends_day", [False, True])

@@ -58,11 +58,14 @@ class MockVenue:
         self.paths: set[str] = set()
         self.failing_path: str | None = None
         self.failing_status = 404
+        self.refuses_sockets = False
         # It can change each message of a stream, or drop it with None.
         self.alter: Callable[[str], str | None] = lambda text: text
-        self.trade_times: list[int] = []
+        self.trade_ids: list[int] = []
+        self.trade_id_step = 1
         self.subscribers: list[Subscriber] = []
         self.lock = threading.RLock()
+        self._opening: dict[ServerConnection, threading.Event] = {}
 
     def settings(self) -> list[str]:
         """The arguments that send every venue's traffic here."""
@@ -91,8 +94,8 @@ class MockVenue:
     def trade(self) -> None:
         """Sends a trade at the best bid. The book stays as it is."""
         with self.lock:
-            self.trade_times.append(now := self.now())
-            number, price = len(self.trade_times), str(max(self.bids))
+            self.trade_ids.append(number := (len(self.trade_ids) + 1) * self.trade_id_step)
+            now, price = self.now(), str(max(self.bids))
             self.publish("aggTrade", e="aggTrade", a=number, p=price, q="1", m=True, T=now)
             data = [{"ts": str(now), "price": price, "size": "1", "side": "sell", "tradeId": str(number)}]
             for subscriber in self.subscribers:
@@ -133,6 +136,9 @@ class MockVenue:
             stopped.set()
             thread.join()
 
+    def send_snapshot(self, subscriber: Subscriber, channel: dict[str, str]) -> None:
+        self._send_book(subscriber, channel, "snapshot", **self._levels(200))
+
     def _levels(self, limit: int) -> dict[str, list[list[str]]]:
         sides = {"bids": sorted(self.bids.items(), reverse=True), "asks": sorted(self.asks.items())}
         return {name: [[str(price), it] for price, it in side[:limit]] for name, side in sides.items()}
@@ -166,10 +172,15 @@ class MockVenue:
                 return 20, {"rateLimits": [], "exchangeFilters": [], "symbols": described}
             case "price":
                 return 2, {"symbol": symbol, "price": str(max(self.bids))}
-            case "aggTrades" if self.trade_times:
-                return 4, [{"T": self.trade_times[-1]}]
+            case "aggTrades":
+                newest = self.trade_ids[-int(query["limit"]) :]
+                return 4, [{"a": number, "p": str(max(self.bids)), "q": "1"} for number in newest]
             case "fills":
-                return 0, {"data": [{"ts": str(time_ms)} for time_ms in self.trade_times[-1:]]}
+                newest = self.trade_ids[-int(query["limit"]) :][::-1]
+                price = str(max(self.bids))
+                return 0, {"data": [{"tradeId": str(number), "price": price, "size": "1"} for number in newest]}
+            case "premiumIndex":
+                return 1, {"symbol": symbol, "markPrice": str(max(self.bids))}
             case "time":
                 return 1, {"serverTime": self.now()}
             case "symbols":
@@ -189,7 +200,14 @@ class MockVenue:
 
     def handle_request(self, socket: ServerConnection, request: Request) -> Response | None:
         if "Upgrade" in request.headers:
+            if self.refuses_sockets:
+                return socket.respond(503, "")
+            self._opening[socket] = threading.Event()
             return None
+        # A socket that its client knows to be open must get every update after a snapshot.
+        for opening, is_subscribed in self._opening.copy().items():
+            is_subscribed.wait(1)
+            self._opening.pop(opening, None)
         url = urlsplit(request.path)
         self.paths.add(url.path)
         if self.failing_path and self.failing_path in url.path:
@@ -202,6 +220,7 @@ class MockVenue:
     def handle_socket(self, socket: ServerConnection) -> None:
         subscriber = Subscriber(socket, self.delay_of_new, lambda text: self.alter(text))
         self.subscribers.append(subscriber)
+        self._opening.pop(socket, threading.Event()).set()
         with contextlib.suppress(ConnectionClosed):
             for text in socket:
                 request = {"args": []} if text == "ping" else json.loads(text)
@@ -212,7 +231,7 @@ class MockVenue:
                         subscriber.channels = [it for it in subscriber.channels if it != channel]
                         if request["op"] == "subscribe":
                             subscriber.channels.append(channel)
-                            self._send_book(subscriber, channel, "snapshot", **self._levels(200))
+                            self.send_snapshot(subscriber, channel)
         with self.lock:
             self.subscribers.remove(subscriber)
 

@@ -62,6 +62,9 @@ class Rest:
     def request(self, method: str, path: str, headers: Mapping[str, str] | None = None, **parameters: Any) -> Response:
         """The response as it was received, whatever its status."""
         query, all_headers = urlencode(parameters), dict(headers or {})
+        if method == "GET":
+            # As a tool, a test that polls does not use up the request weight of the client under test.
+            all_headers.setdefault("User-Agent", "outcry/tests")
         if self.key:
             query = urlencode({"recvWindow": RECV_WINDOW_MS, "timestamp": now_ms()} | parameters)
             query += f"&signature={sign(self.secret, query)}"

@@ -3,4 +3,4 @@
 from support.packages import python_packages
 from test_freqtrade import FREQTRADE
 
-python_packages(FREQTRADE)
+python_packages(*FREQTRADE)

@@ -32,11 +32,11 @@ with connect("wss://fstream.binance.com/market/ws", ping_interval=None) as socke
     except ConnectionClosed:
         print("closed after", round((time.time() - began) / 3600))
 """
-BACKTEST = "outcry backtest generated --futures --funding-rate 0 --skip-idle --isolate"
+BACKTEST = "outcry backtest generated --futures --funding-rate 0 --skip-idle"
 COMMANDS = {
     "exec": "STAY=0 outcry exec",
     "backtest": f"STAY=3600 {BACKTEST} --to 2025-01-01T00:10",
-    "certify": "STAY=3600 outcry certify --futures --only calm --isolate",
+    "certify": "STAY=3600 outcry certify --futures --only calm",
 }
 
 
@@ -44,7 +44,7 @@ COMMANDS = {
 def test_a_bot_hedges_with_an_ed25519_key_and_is_told_of_its_small_orders(shell, command):
     (shell.folder / "bot.py").write_text(FUTURES + HEDGING_BOT)
     output = shell.run(f"{COMMANDS[command]} --hedge-mode --key ed25519 -- python3 bot.py 2>&1")
-    assert (shell.folder / "hedged").exists()
+    assert any(shell.folder.rglob("hedged"))
     assert "an order in BTCUSDT.P was worth less than the 100 USDT that Binance asks" in output
 
 

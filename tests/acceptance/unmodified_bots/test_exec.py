@@ -1,4 +1,4 @@
-"""`outcry exec` and `--isolate` lead Binance's URLs to the exchange, and nowhere else."""
+"""`outcry exec` and the commands that test a bot lead Binance's URLs to the exchange, and nowhere else."""
 
 import signal
 import subprocess
@@ -47,11 +47,12 @@ def test_a_blocked_host_is_named_once_and_can_be_added(shell):
 
 @pytest.mark.parametrize(
     ("command", "status"),
-    [("exec", 0), ("certify --only calm --isolate", 1), ("backtest BTCUSDT_1m.csv --speed 1 --isolate", 1)],
+    [("exec", 0), ("certify --only calm", 1), ("backtest BTCUSDT_1m.csv --speed 1", 1)],
 )
 def test_the_flags_of_the_account_mean_the_same_in_every_command(shell, command, status):
     shell.run(f"outcry {command} --funds USDT=1000,BTC=0.5 --fee 0.02%,0.04% -- python3 account.py", status)
-    assert (shell.folder / "account.txt").read_text() == "BTC 0.5 USDT 1000.0 maker 0.0002 taker 0.0004"
+    accounts = {file.read_text() for file in shell.folder.rglob("account.txt")}
+    assert accounts == {"BTC 0.5 USDT 1000.0 maker 0.0002 taker 0.0004"}
 
 
 def test_the_host_name_selects_spot_or_futures(shell):
@@ -67,7 +68,7 @@ def test_another_server_is_reachable_only_if_it_is_forwarded(shell):
     assert shell.run(f"python3 with_database.py outcry exec --forward 5432 -- {query}").endswith("!")
 
 
-@pytest.mark.parametrize("command", ["exec", "backtest BTCUSDT_1m.csv --speed 1 --isolate"])
+@pytest.mark.parametrize("command", ["exec", "backtest BTCUSDT_1m.csv --speed 1"])
 def test_a_published_port_leads_to_the_bot_from_loopback_only(shell, command):
     printed = shell.run(f"""
         outcry {command} --publish 8000,9000:8000 -- python3 -m http.server --bind 127.0.0.1 8000 &
@@ -112,7 +113,7 @@ def test_input_signals_and_the_exit_status_pass_through_and_nothing_is_left(shel
 
 @pytest.mark.parametrize(
     ("command", "status"),
-    [("exec", 125), ("certify --isolate", 2), ("backtest BTCUSDT_1m.csv --isolate", 2), ("drill bot --isolate", 1)],
+    [("exec", 125), ("certify", 2), ("backtest BTCUSDT_1m.csv", 2), ("drill bot", 1)],
 )
 def test_with_a_network_and_without_namespaces_the_bot_is_not_run(shell, command, status):
     # The limit belongs to the new user namespace alone, and both ends of the link stay in the new network.
@@ -120,6 +121,7 @@ def test_with_a_network_and_without_namespaces_the_bot_is_not_run(shell, command
     script = f"{link}; echo 0 > /proc/sys/user/max_user_namespaces; outcry {command} -- touch ran"
     printed = shell.run(f"unshare --map-root-user --net sh -ec '{script}'", status)
     assert "sysctl user.max_user_namespaces=" in printed
+    assert ("or add --no-isolate" in printed) == (command != "exec")
     assert not (shell.folder / "ran").exists()
 
 

@@ -19,7 +19,7 @@ def test_a_missing_symbol_is_explained_and_one_flag_adds_it(shell, symbol):
     assert shell.run(f"outcry exec --symbols {symbol} -- python3 bot.py {symbol}").endswith("closed\n")
 
 
-@pytest.mark.parametrize("command", ["exec", "certify --only calm --isolate", "backtest generated --speed 1 --isolate"])
+@pytest.mark.parametrize("command", ["exec", "certify --only calm", "backtest generated --speed 1"])
 def test_each_command_lists_the_problems_of_the_bot(shell, command):
     bot = "curl -s https://api.binance.com/api/v1/ping https://api.binance.com/api/v1/ping https://signals.test"
     printed = shell.run(f"(outcry {command} -- {bot} || true) 2>&1 | cat")

@@ -5,7 +5,8 @@ import json
 import pytest
 from support.packages import python_packages
 
-FREQTRADE = "freqtrade==2026.11"
+# ccxt 4.6.1 cannot read a futures balance from any exchange that has a spot pair without a contract.
+FREQTRADE = ("freqtrade==2026.11", "ccxt==4.5.98")
 
 
 def freqtrade(shell, pair):
@@ -27,7 +28,7 @@ def freqtrade(shell, pair):
     (shell.folder / "average.py").rename(shell.folder / "strategies/average.py")
     return (
         "--key-env FREQTRADE__EXCHANGE__KEY --secret-env FREQTRADE__EXCHANGE__SECRET -- "
-        f"{python_packages(FREQTRADE)}/freqtrade trade -c config.json -s Average --userdir . --db-url sqlite://"
+        f"{python_packages(*FREQTRADE)}/freqtrade trade -c config.json -s Average --userdir . --db-url sqlite://"
     )
 
 
@@ -38,7 +39,7 @@ def test_it_trades_futures_on_a_new_demo(shell):
 
 @pytest.mark.usefixtures("busy_machine")
 def test_it_has_the_same_fills_in_each_backtest(shell):
-    arguments = f"--to 2024-08-08T05:20 --skip-idle --isolate {freqtrade(shell, 'BTC/USDT')}"
+    arguments = f"--to 2024-08-08T05:20 --skip-idle {freqtrade(shell, 'BTC/USDT')}"
     first, second = shell.backtest(arguments), shell.backtest(arguments)
     assert first["fills"] >= 6
     assert first["fillList"] == second["fillList"]

@@ -27,6 +27,12 @@ int main(int count, char **arguments) {
     for (;;) syscall(SYS_ppoll, 0, 0, &hour, 0, 0);
 }
 """
+# A library for Node.js. It calls what Abseil calls when two threads first want the same lock.
+FIRST_CONTENTION = """
+double frequency(void) __asm__("_ZN4absl13base_internal19NominalCPUFrequencyEv");
+__attribute__((constructor)) static void call(void) { frequency(); }
+void *napi_register_module_v1(void *environment, void *exports) { return exports; }
+"""
 # They wait for the clock to change, as many generators of nonces do, and as the start of .NET does.
 CLOCK_WAITS = {
     "nonce": "while time.monotonic_ns() == began: pass",
@@ -60,8 +66,8 @@ def lockstep_fills(shell, flags=""):
     [
         "-- python3 dip.py sleep",
         "-- python3 dip.py threads",
-        "--isolate -- python3 dip.py stream",
-        "--isolate -- node dip.mjs",
+        "-- python3 dip.py stream",
+        "-- node dip.mjs",
     ],
 )
 def test_repeated_runs_have_the_fills_of_lockstep(shell, bot):
@@ -92,8 +98,15 @@ def test_the_clock_moves_for_a_bot_that_reads_it_until_it_changes(shell, wait):
     assert shell.backtest("--skip-idle -- python3 waiting.py")["fillList"] == lockstep_fills(shell)
 
 
+def test_node_loses_no_time_when_its_threads_first_compete_for_a_lock(shell):
+    (shell.folder / "contention.c").write_text(FIRST_CONTENTION)
+    shell.run("cc -shared -fPIC -o contention.node contention.c")
+    bot = "node --require ./contention.node dip.mjs"
+    assert shell.backtest(f"--skip-idle -- {bot}")["fillList"] == lockstep_fills(shell)
+
+
 def test_the_clock_waits_for_the_bots_database(shell):
-    bot = "--skip-idle --isolate --forward 5432 -- python3 dip.py database"
+    bot = "--skip-idle --forward 5432 -- python3 dip.py database"
     assert shell.backtest(bot, wrapper="python3 with_database.py")["fillList"] == lockstep_fills(shell)
 
 

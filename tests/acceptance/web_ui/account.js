@@ -12,17 +12,17 @@ const PRICE_AXIS = 74;
 
 /** The parameters of rejected orders, and their rows from the type on. */
 const REJECTIONS = [
-  [{ price: '90.001' }, /Limit \| 1 \| 90\.001 \|.*price 90\.001 is not a multiple of the tick 0\.01$/],
+  [{ price: '90.001' }, /Limit \| 1 \| 90\.001 \|.*price 90\.001, tick 0\.01$/],
   [
     { price: '90', quantity: '0.0000001' },
-    /\| 0\.0000001 \| 90 \|.*below the minimum 0\.001 \(step 0\.001\)$/,
+    /\| 0\.0000001 \| 90 \|.*quantity 0\.0000001, minimum 0\.001, step 0\.001$/,
   ],
-  [{ price: '90', quantity: '1.0005' }, /\| 1\.0005 \| 90 \|.*is not a multiple of the step 0\.001$/],
-  [{ price: '90', quantity: '0.01' }, /NOTIONAL: value 0\.9 is below the minimum 5$/],
+  [{ price: '90', quantity: '1.0005' }, /\| 1\.0005 \| 90 \|.*quantity 1\.0005, step 0\.001$/],
+  [{ price: '90', quantity: '0.01' }, /NOTIONAL\): value 0\.9, minimum 5$/],
   [{ price: '90.0000000010' }, /\| 1 \| 90\.0000000010 \|.*too much precision$/],
   [
     { type: 'STOP_LOSS_LIMIT', price: '95', stopPrice: '94.005' },
-    /Stop loss limit \| 1 \| 95 \| 94\.005 \|.*stop price 94\.005 is not a multiple of the tick 0\.01$/,
+    /Stop loss limit \| 1 \| 95 \| 94\.005 \|.*stop price 94\.005, tick 0\.01$/,
   ],
   [{ price: MARKUP, newClientOrderId: MARKUP }, /\| <img src=x onerror=alert\(1\)> \|.*Illegal characters/],
 ];
@@ -69,14 +69,14 @@ async function placeOrders(exchange) {
 async function checkOrders(page, { isTriggered = false } = {}) {
   const rows = [
     isTriggered
-      ? /Sell LTC \| Stop loss \| 1\.000 \| market \| 87\.65 \| 100 % \| Filled \| at 87\.00 on average$/
-      : /Sell LTC \| Stop loss \| 1\.000 \| market \| 87\.65 \| 0 % \| Open \| stop at 87\.65, not triggered$/,
+      ? /Sell LTC\/USDT \| Stop loss \| 1\.000 \| market \| 87\.65 \| 100 % \| Filled \| at 87\.00 on average$/
+      : /Sell LTC\/USDT \| Stop loss \| 1\.000 \| market \| 87\.65 \| 0 % \| Open \| stop at 87\.65, not triggered$/,
     /Take profit \|.*\| 120\.00, 1\.5 % \|.*\| trailing stop of 1\.5 % from 120\.00, not triggered$/,
     /Limit maker, OCO \d+ \| 1\.000 \| 110\.00 \|/,
     /Stop loss, OCO \d+ \|.*stop at 70\.00, not triggered$/,
     /Limit maker, OTO \d+ \|.*\| Pending \| waits for the list's first order to fill$/,
-    /Market \| 0\.5 USDT \| market \|.*value 0\.5 is below the minimum 5$/,
-    /OCO LTC \|.*order \d stop price 70\.007 is not a multiple of the tick 0\.01$/,
+    /Market \| 0\.5 USDT \| market \|.*value 0\.5, minimum 5$/,
+    /OCO LTC\/USDT \|.*order \d stop price 70\.007, tick 0\.01$/,
     ...REJECTIONS.map(([, row]) => row),
   ];
   for (const row of rows) await hasRow(page, '#mine', row);
@@ -140,7 +140,7 @@ function countPixels(page, colour, edge) {
 async function checkNewTick(page, exchange) {
   await exchange.admin('PUT', 'instruments/LTCUSDT', { tickSize: '0.1', minPrice: '0.1' });
   await exchange.send('B', 'order', { ...LIMIT, price: '80.05' });
-  await hasRow(page, '#mine', /price 80\.05 is not a multiple of the tick 0\.1$/);
+  await hasRow(page, '#mine', /price 80\.05, tick 0\.1$/);
   await hasRow(page, '#mine', /Stop loss \| 1\.000 \| market \| 87\.65 \|/);
 }
 
@@ -162,7 +162,7 @@ export async function checkPhoneOrders(page) {
   await page.locator('#v-orders select').waitFor();
   await eventually(async () => assert.equal(await page.inputValue('#v-orders select'), 'demo-a'));
   const row = page.locator('#all-orders tr', { hasText: 'at 87.5 on average' });
-  assert.match(await row.innerText(), /Sell LTC\s+Limit\s+1\.000\s+87\.5\s+Filled/);
+  assert.match(await row.innerText(), /Sell LTC\/USDT\s+Limit\s+1\.000\s+87\.5\s+Filled/);
   const tops = await row
     .locator('.title, .amount, .price, .status')
     .evaluateAll((cells) => cells.map((it) => it.getBoundingClientRect().top));

@@ -124,6 +124,19 @@ export async function hasRow(page, selector, pattern) {
   });
 }
 
+/** Checks the current view on a phone and in a window. With `coversView`, a panel lies over other texts. */
+export async function lookAt(page, name, { coversView = false } = {}) {
+  const before = page.viewportSize();
+  for (const size of ['phone', 'window']) {
+    await page.setViewportSize(SIZES[size]);
+    await drawn(page);
+    await picture(page, `${name}-${size}`);
+    assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), SIZES[size].width, name);
+    if (!coversView) await hasNoOverlap(page, `${name} in a ${size}`);
+  }
+  await page.setViewportSize(before);
+}
+
 /** Asserts that no two visible texts share a part of the screen. */
 export async function hasNoOverlap(page, what) {
   const found = await page.evaluate(() => {

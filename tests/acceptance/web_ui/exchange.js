@@ -74,15 +74,24 @@ export class Exchange {
     );
   }
 
-  /** Sends a signed POST as the bot of account A or B would. Returns the response's body. */
-  async send(account, route, parameters, api = '/api/v3') {
+  /** The same cluster, at the address of one node. */
+  ofNode(node) {
+    return Object.assign(Object.create(this), { origin: this.env['BASE_HTTP_' + node] });
+  }
+
+  query(account, route, parameters, api) {
+    return this.send(account, route, parameters, api, 'GET');
+  }
+
+  /** Sends a signed request as the bot of account A or B would. Returns the response's body. */
+  async send(account, route, parameters, api = '/api/v3', method = 'POST') {
     const query = new URLSearchParams({ ...parameters, timestamp: Date.now() }).toString();
     const signature = createHmac('sha256', this.env['SECRET_' + account])
       .update(query)
       .digest('hex');
     const headers = { 'X-MBX-APIKEY': this.env['KEY_' + account] };
     const url = `${this.origin}${api}/${route}?${query}&signature=${signature}`;
-    return (await fetch(url, { method: 'POST', headers })).json();
+    return (await fetch(url, { method, headers })).json();
   }
 
   /** Calls the admin API, and throws if it responds with an error. */

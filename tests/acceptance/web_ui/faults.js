@@ -55,7 +55,7 @@ async function checkTimeout(page, exchange) {
 
   await page.click('.views [href="#trade"]');
   await isInView(page, '#active-faults');
-  await hasRow(page, '#mine', /Buy LTC \|.*\| 50\.0 \|.*\| Open \| fault/);
+  await hasRow(page, '#mine', /Buy LTC\/USDT \|.*\| 50\.0 \|.*\| Open \| fault/);
   await page.click('#active-faults');
   await page.getByRole('button', { name: 'Remove timeout' }).click();
   await noNotice(page);
@@ -120,6 +120,3 @@ export async function checkFaultsOff(page) {
   assert.ok(!(await page.locator('.rule-form').isVisible()));
   isSilent(page);
 }
-
-/** In a cluster the view names the node whose rules it shows. */
-export const checkNodeFaults = (page) => has(page, '#v-faults header', /rules of node \d/);

@@ -27,11 +27,11 @@ export async function checkFutures(exchange) {
   await has(page, '#result', /Rejected -2022/);
   await page.uncheck('#reduce-only');
   await page.click('#go');
-  await hasRow(page, '#mine', /Buy LTC Perp \| Limit \| 50\.000 \| 100\.00 .* Open/);
+  await hasRow(page, '#mine', /Buy LTC\/USDT Perp \| Limit \| 50\.000 \| 100\.00 .* Open/);
   await has(page, '#result', /order 8389765519\d{9},/);
   await page.click('#mine .name');
   await page.getByRole('button', { name: 'Cancel the order' }).click();
-  await hasRow(page, '#mine', /Buy LTC Perp .* Canceled/);
+  await hasRow(page, '#mine', /Buy LTC\/USDT Perp .* Canceled/);
   await page.keyboard.press('Escape');
   await page.click('#go');
   await has(page, '.middle + .bid', /100\.0050\.000/);
@@ -39,7 +39,7 @@ export async function checkFutures(exchange) {
   // With a commission of 1, the liquidation price is (5,000 - 999) / (50 * 0.995).
   const sell = { symbol: 'LTCUSDT', side: 'SELL', type: 'MARKET', quantity: '50' };
   await exchange.send('B', 'order', sell, '/fapi/v1');
-  await hasRow(page, '#mine', /Buy LTC Perp .* Filled \| at 100\.00 on average/);
+  await hasRow(page, '#mine', /Buy LTC\/USDT Perp .* Filled \| at 100\.00 on average/);
   await has(page, '#trades', /100\.0050\.000/);
   await setMark('102');
   const position =
@@ -50,17 +50,17 @@ export async function checkFutures(exchange) {
   await page.check('[value=STOP_LOSS]');
   await page.fill('[name=price]', '90');
   await page.click('#go');
-  await hasRow(page, '.algos', /^Sell LTC Perp \| Stop \| 50\.000 \| last 90\.00 \| Cancel$/);
+  await hasRow(page, '#mine', /Sell LTC\/USDT Perp \| Stop \| 50\.000 \| market \| 90\.00 .* Open/);
   await page.getByRole('link', { name: 'Orders' }).click();
   await has(page, '#performance', /Trading profit\+99\.00.*Fees1\.00Funding0\.00/);
-  await hasRow(page, '.all-algos', /^Sell LTC Perp \| Stop/);
+  await hasRow(page, '#all-orders', /Sell LTC\/USDT Perp \| Stop/);
   await picture(page, 'futures-orders-dark');
   await page.getByRole('link', { name: 'Trade', exact: true }).click();
   for (const it of ['#go', '#result', '.positions button', '#mine .name']) await isInView(page, it);
   await picture(page, 'futures-dark');
   await isAccessible(page, 'a contract');
-  await page.click('.algos button');
-  await page.locator('.algos').waitFor({ state: 'hidden' });
+  await page.click('#mine [data-state=open] .cancel button');
+  await hasRow(page, '#mine', /Perp \| Stop .* Canceled/);
 
   await page.setViewportSize(SIZES.phone);
   await page.reload();
@@ -70,7 +70,7 @@ export async function checkFutures(exchange) {
   for (const it of ['#position-summary', '#last-symbol']) await isInView(page, it);
   await picture(page, 'futures-phone-dark');
   await setMark('80');
-  await hasRow(page, '#mine', /Sell LTC Perp \| Liquidation/);
+  await hasRow(page, '#mine', /Sell LTC\/USDT Perp \| Liquidation/);
   await page.locator('#positions').waitFor({ state: 'hidden' });
   isSilent(page);
   await page.context().close();

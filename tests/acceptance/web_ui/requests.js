@@ -1,8 +1,8 @@
 // Checks the Requests view, and the buttons that move a generated price.
 import assert from 'node:assert/strict';
 import path from 'node:path';
-import { SIZES, browse, has, isAccessible, isInView, isSilent, picture, scratch } from './browser.js';
-import { Exchange } from './exchange.js';
+import { SIZES, browse, has, isAccessible, isInView, isSilent, lookAt, picture, scratch } from './browser.js';
+import { Exchange, eventually } from './exchange.js';
 
 const MARKUP = '<img src=x onerror=alert(1)>';
 const ORDER = { symbol: 'BTCUSDT', side: 'BUY', type: 'MARKET' };
@@ -46,6 +46,22 @@ for (const size of [SIZES.phone, { width: 1280, height: 720 }]) {
   await picture(page, `requests-many-${size.width}`);
 }
 
+// Other requests push no error out of the list, and a faulted order has one row, with what its bot got.
+for (const executed of [true, false]) {
+  await exchange.admin('PUT', 'faults/timeout', { on: 'order.place', do: 'fail', as: 'timeout', executed, times: 1 });
+  await exchange.send('A', 'order', { ...ORDER, quantity: '0.002' });
+}
+await has(page, '.requests li', /504 -1007.*symbol=BTCUSDT side=BUY.*not executed/);
+await has(page, '.requests li:nth-child(2)', /504 -1007.*symbol=BTCUSDT.*executed, but.*FILLED/);
+await page.click('text=only errors');
+await has(page, '.requests li:nth-child(3)', /missing19/);
+await lookAt(page, 'requests-faults');
+for (let ping = 0; ping < 310; ping += 1) await fetch(`${exchange.origin}/api/v3/ping`);
+await eventually(async () => assert.equal(await page.locator('.requests li:has-text("v3/ping")').count(), 300));
+await page.click('text=only errors');
+assert.equal(await page.locator('.requests li').count(), 25);
+assert.doesNotMatch(await page.locator('#v-requests').innerText(), /`/);
+
 await exchange.send('A', 'order', { ...ORDER, side: 'SELL', quantity: '0.001' });
 await page.click('.views [href="#trade"]');
 await page.locator('#own-fills [data-side=sell]').waitFor();
@@ -55,6 +71,9 @@ assert.ok(button.x + button.width <= bar.x + bar.width, 'a button that moves the
 await picture(page, 'price-move-1280');
 isSilent(page);
 
-await page.context().close();
+await page.click('.views [href="#requests"]');
 await exchange.stop();
+await has(page, '#v-requests > .explanation', /^No response from the exchange/);
+assert.ok(await page.locator('.requests li').first().isVisible());
+await page.context().close();
 console.log('everything passed');

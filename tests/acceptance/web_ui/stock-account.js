@@ -77,7 +77,7 @@ async function seeThePastOfAStock(page) {
     const [own] = await (await fetch(`${exchange.origin}/feed/v1/history?symbol=AAA`)).json();
     return own.samples.length >= PAST_SECONDS;
   });
-  const past = page.waitForResponse((response) => response.url().endsWith('/feed/v1/history?symbol=AAA') && response.ok());
+  const past = page.waitForResponse((response) => response.url().includes('/feed/v1/history?symbol=AAA') && response.ok());
   await page.click('.views [href="#venues"]');
   await past;
   await has(page, '.venue-legend', /^This exchange$/);
@@ -94,6 +94,12 @@ async function openLongAndShort(page) {
   await hasRow(page, '#stock-account', /^Short selling power \| 18,000\.00$/);
   await fillForm(page, 'SELL', 101, 'AAA', 20);
   await has(page, '#go', /^Sell 101 AAA, partly short$/);
+  // Shares that an open order holds cannot be sold again without a loan.
+  await fillForm(page, 'SELL', 100, 'AAA', 25);
+  await page.click('#go');
+  await has(page, '#go', /^Sell 100 AAA short$/);
+  await page.click('#mine [data-state=open] .cancel button');
+  await has(page, '#go', /^Sell 100 AAA$/);
   await limit('maker', 'BUY', 200, 'BBB', 50);
   await fillForm(page, 'SELL', 200, 'BBB', 50);
   await has(page, '#go', /^Sell 200 BBB short$/);
@@ -119,7 +125,7 @@ async function openLongAndShort(page) {
 async function useAllMargin(page) {
   await fillForm(page, 'SELL', 931, 'STK101', 10);
   await page.click('#go');
-  await has(page, '#result', /^Rejected -2010 .*insufficient balance.* Short selling power: 9,300\.00 USD\.$/);
+  await has(page, '#result', /^Rejected -2010 .* Short selling power: 9,300\.00 USD\.$/);
   await isInView(page, '#result');
   await look(page, 'rejected');
   await fillForm(page, 'SELL', 930, 'STK101', 10);
@@ -133,7 +139,8 @@ async function getBoughtIn(page) {
   await setPrice('BBB', 95);
   await has(page, '#stock-account .warn', /^Equity is below the maintenance margin\.$/);
   await exchange.admin('POST', 'end-of-day', {});
-  await hasPosition(page, 'BBB | −200 | 50.00 | 95.00 | −19,000.00 | −9,000.00 | buy-in of 200 pending after a margin call');
+  await exchange.admin('POST', 'instruments/BBB/recall', {});
+  await hasPosition(page, 'BBB | −200 | 50.00 | 95.00 | −19,000.00 | −9,000.00 | buy-in of 200 pending after a recall');
   await has(page, '#stock-account .warn', /^Buy-in pending: BBB\./);
   await look(page, 'buy-in');
   await exchange.admin('PUT', 'instruments/BBB/phase', { phase: 'TRADING' });

@@ -86,7 +86,7 @@ async function place(page, timeInForce, price) {
   await page.selectOption('[name=timeInForce]', timeInForce);
   await page.fill('#ticket [name=price]', price);
   await page.click('#go');
-  await hasRow(page, '#mine', new RegExp(`Limit ${timeInForce} .* Open`));
+  await hasRow(page, '#mine', new RegExp(`(Limit|Stop loss) ${timeInForce} .*\\| ${price}\\.00 .* Open`));
 }
 
 async function watchTheClose(page) {
@@ -95,6 +95,15 @@ async function watchTheClose(page) {
   await page.locator('#mine [data-state=open] .cancel button').click();
   await hasRow(page, '#mine', /Limit GTD .* Canceled/);
   await place(page, 'DAY', '17');
+  await page.fill('#ticket [name=price]', '99');
+  await page.click('#go');
+  await has(page, '#result', /daily price limit\. .*\d+.*\d+/);
+  await hasRow(page, '#mine', /Limit DAY \| 10 \| 99 .* Rejected/);
+  await look(page, 'daily-limit');
+  await page.check('#ticket [value=STOP_LOSS]');
+  await place(page, 'DAY', '24');
+  await page.check('#ticket [value=LIMIT]');
+  await place(page, 'CLS', '16');
   await place(page, 'CLS', '23');
   await show(page, 'market');
   await press(page, 'Closing auction');
@@ -109,7 +118,7 @@ async function watchTheClose(page) {
 }
 
 async function killLeaderAndClose(page) {
-  const states = await Promise.all([1, 2, 3].map(clusterState));
+  const states = await Promise.all([1, 2, 3].map((node) => exchange.ofNode(node).admin('GET', 'cluster')));
   process.kill(states.find(({ role }) => role === 'leader').pid, 'SIGKILL');
   await show(page, 'cluster');
   await has(page, '#v-cluster .log', /(is back|has caught up)/);
@@ -119,17 +128,15 @@ async function killLeaderAndClose(page) {
   await hasRow(page, '.quotes', /^STK050 .* Halted/);
   await show(page, 'orders');
   await hasRow(page, '#all-orders', /Limit CLS .* Filled/);
-  await hasRow(page, '#all-orders', /Limit DAY .* Expired/);
+  for (const row of [/Limit DAY .* Expired \| .*day ended/, /Stop loss DAY .* Expired \| .*day ended/, /Limit CLS .* Expired \| the auction ended /]) {
+    await hasRow(page, '#all-orders', row);
+  }
+  await look(page, 'expired');
   await show(page, 'market');
   await press(page, 'Open');
   await countOf(page, 'Trading', 90);
   await press(page, 'Resume');
   await hasRow(page, '.quotes', /^STK050 .* Reopening auction/);
-}
-
-async function clusterState(node) {
-  const headers = { authorization: 'Bearer ' + exchange.env.ADMIN_TOKEN };
-  return (await fetch(`${exchange.env['BASE_HTTP_' + node]}/admin/v1/cluster`, { headers })).json();
 }
 
 let page;

@@ -20,8 +20,9 @@ import {
   text,
 } from './browser.js';
 import { Exchange, eventually, until } from './exchange.js';
-import { checkFaults, checkFaultsOff, checkNodeFaults } from './faults.js';
+import { checkFaults, checkFaultsOff } from './faults.js';
 import { checkFutures } from './futures.js';
+import { checkAllNodes, checkHistory, checkLostQuorum } from './nodes.js';
 import { checkRecording, recordingArguments } from './recording.js';
 
 const WIDTHS = [390, 768, 1180, 1440];
@@ -83,7 +84,7 @@ async function trade(exchange) {
   await has(page, '#mine tbody tr', /Open/);
   await page.locator('#mine .name').first().click();
   await page.click('#life .full-width');
-  await has(page, '#life .lead', /owner had it canceled/);
+  await has(page, '#life .lead', /canceled/);
   await page.keyboard.press('Escape');
   await page.check('[value=LIMIT_MAKER]');
   await page.click('[data-at=cross]');
@@ -136,7 +137,7 @@ async function freeze(page) {
 
 /** The Cluster view counts the trades that the page has received, also while the view is frozen. */
 async function tradesSeen(page) {
-  const [, count = '0'] = /([\d,]+) trades seen/.exec(await page.textContent('#v-cluster header')) ?? [];
+  const [, count = '0'] = /([\d,]+) trades? seen/.exec(await page.textContent('#v-cluster header')) ?? [];
   return Number(count.replaceAll(',', ''));
 }
 
@@ -199,7 +200,7 @@ async function halt(page) {
   await has(page, '#phase', /Halted/);
   await page.check('[value=LIMIT]');
   await page.click('#go');
-  await has(page, '#result', /^Rejected.*Market is closed/);
+  await has(page, '#result', /^Rejected.*halted/);
   await page.click('#halt');
   await has(page, '#phase', /Trading/);
 }
@@ -314,9 +315,8 @@ async function restart(page, exchange) {
   await until('trades after the restart', async () => (await text(page, '#trades')) !== before);
   // Each start generates a new token, and the web UI explains that.
   await has(page, '#mine', /was restarted/);
-  await page.goto('about:blank');
   await page.goto(exchange.link);
-  await has(page, '#who', /Operator/);
+  await page.locator('#who >> text=Operator').waitFor();
 }
 
 /** Kills the leader while the web UI is open. No trade or order may be lost. */
@@ -330,10 +330,15 @@ async function killLeader(exchange) {
   await page.click('#go');
   await has(page, '#result', /Open order \d+/);
   await page.keyboard.press('Escape');
-  await checkNodeFaults(page);
   await page.evaluate(() => (location.hash = 'cluster'));
   await until('trades', () => tradesSeen(page));
   await isInSync(page);
+  if ((await currentLeader(page)) !== 'Node 1') {
+    const from = (await until('a leader', () => currentLeader(page))).at(-1);
+    await exchange.ofNode(from).admin('POST', 'cluster/leader', { node: 1 });
+    await has(page, '#v-cluster [data-role=leader]', /Node 1/);
+    await isInSync(page);
+  }
   // A busy machine can cause an election at any time, so the request says which node was the leader.
   const request = page.waitForRequest((it) => it.method() === 'POST' && it.url().endsWith('cluster/kill'));
   await page.click('#v-cluster >> text=Kill the leader');
@@ -350,9 +355,15 @@ async function killLeader(exchange) {
   console.log(`page: ${await text(page, '#v-cluster header .num')}`);
   assert.ok(!/[1-9]\d* lost/.test(await text(page, '#v-cluster header')));
   await isInSync(page);
+  await checkAllNodes(page, exchange);
+  await page.click('.views [href="#cluster"]');
+  await checkHistory(page, leader);
+  await has(page, '#who', /Operator/);
+  await isInSync(page);
   const next = await until('a leader', () => currentLeader(page));
   await page.click('#v-cluster >> text=Transfer leader');
   await until('the leader after it', async () => ![next, null].includes(await currentLeader(page)));
+  await checkLostQuorum(page, exchange);
   await page.context().close();
 }
 

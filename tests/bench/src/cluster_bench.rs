@@ -59,7 +59,7 @@ pub fn run(arguments: &Arguments, print: &mut dyn FnMut(&str)) -> Result<()> {
     print(&format!("{:<16}{:>14}{names}  CPU ns a command and node", "", "commands/s"));
     let length = Length { pipelined: commands, serial: latency };
     let tape = Tape::generate(seed, &random_market::Shape::default(), 1, length);
-    for durability in [Durability::Memory, Durability::Async] {
+    for durability in [Durability::Memory, Durability::Async, Durability::Sync] {
         let (mut single, mut together) = (ClusterResults::default(), ClusterResults::default());
         for _ in 0..rounds {
             measure(durability, 1, &tape, length, &mut single)?;
@@ -158,7 +158,9 @@ fn open_cluster(
             begin_cluster(&options, key.clone(), clock.read())?;
         }
         let links = Links::open(&config, key.clone(), options.cluster)?;
-        nodes.push(Node::open_linked(&options, Some(links), Box::new(clock))?.0);
+        nodes.push(
+            Node::open_with_early_readers(&options, Some(links), Box::new(clock), &mut drop)?.0,
+        );
     }
     Ok(nodes)
 }
@@ -201,6 +203,6 @@ mod tests {
         let arguments = Arguments { commands: 2_000, latency: 20, seed: 7, rounds: 1 };
         let mut lines = Vec::new();
         run(&arguments, &mut |line| lines.push(line.to_owned())).unwrap();
-        assert_eq!(lines.len(), 7, "{lines:#?}");
+        assert_eq!(lines.len(), 9, "{lines:#?}");
     }
 }

@@ -79,7 +79,7 @@ pub fn run(arguments: &Arguments, print: &mut dyn FnMut(&str)) -> Result<()> {
     let mut settings = vec![retention.as_str()];
     settings.extend(arguments.set.iter().map(String::as_str));
     let mut server =
-        Server::with_symbols(symbols, arguments.program.as_deref(), "async", &settings)?;
+        Server::with_symbols(symbols, arguments.program.as_deref(), "sync", &settings)?;
     let (credentials, load_symbols) = server.accounts(CONNECTIONS)?;
     let load = LoadOptions {
         rate,

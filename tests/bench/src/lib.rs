@@ -17,6 +17,7 @@ pub mod order;
 mod path;
 pub mod peak;
 mod pipeline;
+pub mod reads;
 pub mod restart_bench;
 mod sandbox;
 mod server;

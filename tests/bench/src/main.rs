@@ -7,7 +7,7 @@ use std::process::ExitCode;
 use bench::workload::{FULL_SIZE, Mix, Workload};
 use bench::{
     Result, backtest_bench, cluster_bench, day, engine_bench, futures_bench, latency, order, peak,
-    restart_bench, wires,
+    reads, restart_bench, wires,
 };
 use clap::Parser;
 
@@ -34,6 +34,8 @@ enum Arguments {
     Restart(restart_bench::Arguments),
     /// Log size, CPU time and memory of a backtest on candles
     Backtest(backtest_bench::Arguments),
+    /// Market data and account queries over HTTP and the WebSocket API, and streams to 1,000 subscribers
+    Reads(reads::Arguments),
     /// FIX and SBE beside JSON, and AF_XDP beside a UDP socket
     Wires(wires::Arguments),
     /// Writes an operation file
@@ -72,6 +74,7 @@ fn run(arguments: Arguments) -> Result<()> {
         Arguments::Day(arguments) => day::run(&arguments, print),
         Arguments::Restart(arguments) => restart_bench::run(&arguments, print),
         Arguments::Backtest(arguments) => backtest_bench::run(&arguments, print),
+        Arguments::Reads(arguments) => reads::run(&arguments, print),
         Arguments::Wires(arguments) => wires::run(&arguments, print),
         Arguments::Operations { mix, file, operations } => {
             Ok(std::fs::write(file, Workload::generate(mix, operations).encode())?)

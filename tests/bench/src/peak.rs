@@ -10,12 +10,12 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use clap::{Args, ValueEnum};
-use load::fix_client::FixAddress;
+use load::fix_client::{FixAddress, FixKey};
 use load::{
     Executed, FixOptions, LoadOptions, LoadReport, PausedTime, Percentiles, run as run_load,
 };
 use protocol::text::grouped;
-use sdk::Rest;
+use sdk::{Credentials, Rest};
 
 use crate::server::Server;
 use crate::{Result, machine};
@@ -68,6 +68,8 @@ enum Via {
     Fix,
     /// Binance FIX in SBE
     FixSbe,
+    /// Standard FIX 4.4
+    StandardFix,
 }
 
 pub fn run(arguments: &Arguments, print: &mut dyn FnMut(&str)) -> Result<()> {
@@ -145,16 +147,20 @@ pub(crate) fn check_mix(by_symbol: &[Executed], symbols: usize) -> Result<String
 /// One run against a new server.
 fn offer(arguments: &Arguments, rate: u64, print: &mut dyn FnMut(&str)) -> Result<LoadReport> {
     let Arguments { symbols, spread, program, .. } = arguments;
-    let is_fix = matches!(arguments.via, Via::Fix | Via::FixSbe);
     let mut settings = Vec::from_iter(arguments.set.iter().map(String::as_str));
-    if is_fix {
+    if !matches!(arguments.via, Via::Json | Via::Sbe) {
         settings.push("fix.order_entry=127.0.0.1:0");
     }
-    let server = Server::with_symbols(*symbols, program.as_deref(), "async", &settings)?;
+    let server = Server::with_symbols(*symbols, program.as_deref(), "sync", &settings)?;
     let connections = if *spread { 64 } else { 8 };
     let (credentials, symbols) = server.accounts(connections)?;
+    let fix = match arguments.via {
+        Via::Json | Via::Sbe => None,
+        Via::Fix | Via::FixSbe => Some(fix_options(&server, connections)?),
+        Via::StandardFix => Some(standard_fix_options(&server, fix::Version::Fix44, &credentials)?),
+    };
     let load = LoadOptions {
-        fix: if is_fix { Some(fix_options(&server, connections)?) } else { None },
+        fix,
         uses_sbe: matches!(arguments.via, Via::Sbe | Via::FixSbe),
         rate,
         connections,
@@ -222,6 +228,15 @@ pub(crate) fn fix_options(server: &Server, accounts: usize) -> Result<FixOptions
     let address = fix_address(server)?;
     let keys = (1..=accounts).map(|account| server.ed25519_key(account)).collect::<Result<_>>()?;
     Ok(FixOptions { address, version: fix::Version::Fix44, keys })
+}
+
+pub(crate) fn standard_fix_options(
+    server: &Server,
+    version: fix::Version,
+    credentials: &[Credentials],
+) -> Result<FixOptions> {
+    let keys = credentials.iter().cloned().map(FixKey::Hmac).collect();
+    Ok(FixOptions { address: fix_address(server)?, version, keys })
 }
 
 /// Returns `None` for a release without a view thread.

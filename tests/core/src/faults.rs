@@ -246,7 +246,8 @@ fn a_lost_in_memory_log_is_reported() {
     fs::create_dir_all(&options.shared_memory).unwrap();
     assert!(inspect::verify::verify(&options.data, &mut Vec::new()).is_err());
     let lost = open();
-    assert_eq!(lost.sequence, 0);
+    // Only the snapshot that has saved the instruments is left.
+    assert!(lost.sequence == lost.snapshot_sequence && lost.sequence < kept.sequence, "{lost:?}");
     assert!(lost.warnings.iter().any(|warning| warning.contains("are lost")), "{lost:?}");
 
     // Truncate the files.

@@ -75,15 +75,11 @@ fn producers_and_the_node_alternate_and_write_a_log_that_replays() {
 }
 
 #[test]
-fn nothing_runs_inline_with_sync_off_the_engines_core_or_with_separate_stages() {
-    for (durability, threads) in [
-        (Durability::Sync, fused()),
-        (Durability::Async, Threads { cores: vec![0], ..fused() }),
-        (Durability::Async, Threads { is_fused: false, ..fused() }),
-    ] {
+fn nothing_runs_inline_off_the_engines_core_or_with_separate_stages() {
+    for threads in [Threads { cores: vec![0], ..fused() }, Threads { is_fused: false, ..fused() }] {
         let (running, [mut slot, _]) =
-            start(&simulated(SimDisk::new().shared(), durability), &threads);
-        assert!((0..200).all(|_| !send(&mut slot, 2)), "{durability:?}, {:?}", threads.cores);
+            start(&simulated(SimDisk::new().shared(), Durability::Async), &threads);
+        assert!((0..200).all(|_| !send(&mut slot, 2)), "{:?}", threads.cores);
         running.stop().unwrap();
     }
 }

@@ -66,6 +66,7 @@ fn of_epochs() -> Samples {
         commands: vec![
             Fence { envelope, epoch: 0, successor: 5 }.into(),
             Promote { envelope, epoch: 5, cause, complete_until }.into(),
+            protocol::command::SkipAllIds { envelope, complete_until }.into(),
         ],
         events: vec![
             Fenced { sequence, successor: 5 }.into(),

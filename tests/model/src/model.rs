@@ -18,6 +18,7 @@ mod futures_state;
 pub mod limits;
 mod listing;
 mod lists;
+mod market_buys;
 mod matching;
 mod money;
 mod orders;
@@ -242,6 +243,8 @@ struct Order {
     extreme: Option<Price>,
     /// The highest price that a market buy in an auction pays.
     upper: Price,
+    /// The quantity that a market buy cannot pay for in an uncross. (§56)
+    unfunded: u64,
     /// The highest rate of a buy order that pays its commission in the quote asset. (§37)
     reserved_rate: Option<u32>,
     location: OrderLocation,
@@ -301,7 +304,7 @@ enum DueEntry {
 }
 
 /// The versions of docs/internals/rules.md that this follows. (§2)
-const RULES: std::ops::RangeInclusive<u32> = 2..=21;
+const RULES: std::ops::RangeInclusive<u32> = 2..=22;
 /// Events of one command after which the trigger queue stops. (§8)
 const EVENTS_MAX: usize = 10_000;
 /// Commands between two `StateHashed` events. (§1)
@@ -461,6 +464,7 @@ impl Model {
             Command::DefineAsset(command) => self.define_asset(command),
             Command::Fence(command) => self.fence(command),
             Command::Promote(command) => self.promote(command),
+            Command::SkipAllIds(command) => self.skip_all_ids(command.complete_until),
             Command::SkipCommand(_) => Ok(()),
             Command::SkippedCommand(_) => Err(RejectReason::Skipped),
             Command::SetMirror(_)
@@ -538,6 +542,7 @@ impl Order {
             visible: 0,
             extreme: None,
             upper: Price::ZERO,
+            unfunded: 0,
             reserved_rate: None,
             location: OrderLocation::Running,
         }
@@ -560,6 +565,11 @@ impl Order {
     fn remaining(&self) -> u64 {
         // An amend may go below the executed and prevented quantity; the order is then closed.
         self.request.quantity.0.saturating_sub(self.executed + self.prevented)
+    }
+
+    /// The quantity with which it takes part in an uncross. (§56)
+    fn funded(&self) -> u64 {
+        self.remaining() - self.unfunded
     }
 
     fn is_iceberg(&self) -> bool {

@@ -1,6 +1,7 @@
 //! Fences and promotions at random points of random markets (docs/internals/rules-venue.md §34).
 
 use model::Pair;
+use protocol::command::SkipAllIds;
 use protocol::epoch::{Fence, Promote, PromotionCause};
 use protocol::random::Random;
 use protocol::{Command, Envelope, Event, RejectReason, Stamp};
@@ -47,7 +48,15 @@ fn engine_and_model_agree_and_nothing_changes_behind_a_fence() {
         let mut slots = slots();
         let mut random = Random::new(seed);
         for step in 0..4_000 {
-            let (stamp, command) = slots.resolve(&log.next());
+            let mut next = log.next();
+            if step > FIRST_STEP && random.chance(1, 300) {
+                next.command = SkipAllIds {
+                    envelope: *next.command.envelope(),
+                    complete_until: Stamp(step.into()),
+                }
+                .into();
+            }
+            let (stamp, command) = slots.resolve(&next);
             let is_fenced = pair.engine.epochs().fence.is_some();
             let mut events =
                 pair.apply(stamp, &command).unwrap_or_else(|differ| panic!("{differ}"));

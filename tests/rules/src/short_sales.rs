@@ -2,10 +2,15 @@
 
 use std::collections::BTreeMap;
 
-use engine::Engine;
+use engine::{Engine, RULES_VERSION};
 use model::Pair;
+use protocol::command::SetRules;
+use protocol::rules::RULES_SHORT_SALES;
+use protocol::short_sales::{SELL_OUT_PREFIX, SetLoan};
+use protocol::trading_day::EndTradingDay;
 use protocol::*;
 use random_log::{RandomLog, Shape, slots};
+use story::Step;
 
 const SHAPES: [Shape; 3] = [
     Shape { instruments: 1, accounts: 4, open_orders: 30, bad_per_mille: 10 },
@@ -20,6 +25,8 @@ struct Observer {
     locked: BTreeMap<(AccountId, AssetId), Amount>,
     debts: BTreeMap<(AccountId, AssetId), Amount>,
     counts: BTreeMap<String, u32>,
+    /// The latest trading date of any stock.
+    date: u32,
 }
 
 impl Observer {
@@ -36,7 +43,14 @@ impl Observer {
                 assert_eq!(*debt, loan.borrowed, "{loan:?}");
                 self.count(loan.cause.as_str());
             }
+            Event::TradingDaySet(set) => self.date = set.day.date,
             Event::BorrowFeeCharged(_) => self.count("fee"),
+            Event::MarginCalled(call) if call.is_met() => self.count("call met"),
+            Event::OrderAccepted(accepted)
+                if accepted.request.client_order_id.as_str().starts_with(SELL_OUT_PREFIX) =>
+            {
+                self.count("sold out");
+            }
             Event::MarginCalled(_) => self.count("margin call"),
             Event::BuyInSet(buy_in) if buy_in.order != OrderId::NONE => {
                 self.count(buy_in.cause.as_str())
@@ -71,17 +85,49 @@ impl Observer {
     }
 }
 
+/// A sudden debt causes margin calls of an account that still has its orders.
+fn set_cash_debt(coins: i128) -> Step {
+    Step::new(SetLoan {
+        envelope: Envelope::INTERNAL,
+        account: Text::new("member2").unwrap(),
+        asset: Text::new("USDT").unwrap(),
+        borrowed: Amount(coins * i128::from(SCALE)),
+    })
+}
+
+fn end_trading_day(date: u32) -> Step {
+    Step::new(EndTradingDay { envelope: Envelope::INTERNAL, symbol: Text::EMPTY, date })
+}
+
 #[test]
 fn the_engine_equals_the_model_and_a_replay_also_after_restarts() {
+    const UPGRADE_AT: Sequence = Sequence(5_000);
+    let upgrade = SetRules { envelope: Envelope::INTERNAL, rules: RULES_VERSION };
     let mut counts = BTreeMap::new();
-    for seed in 0..30 {
+    for seed in 0..60 {
         let mut log = RandomLog::short_sales(seed, SHAPES[seed as usize % SHAPES.len()]);
         let mut pair = Pair::new();
         let mut never_restarted = Engine::new();
         let mut slots = slots();
         let mut observer = Observer { counts, ..Observer::default() };
         for sequence in (1..=8_500).map(Sequence) {
-            let (stamp, command) = slots.resolve(&log.next());
+            // Some logs begin under the released rules, and are upgraded with their orders and debts.
+            let is_old = seed % 5 == 4 && sequence < UPGRADE_AT;
+            let step = match sequence {
+                UPGRADE_AT => Step::new(upgrade),
+                Sequence(number) if number % 1_000 == 500 => set_cash_debt(8_000),
+                Sequence(number) if number % 1_000 == 501 => end_trading_day(observer.date),
+                Sequence(number) if number % 1_000 == 600 => set_cash_debt(0),
+                _ => log.next(),
+            };
+            let (stamp, mut command) = slots.resolve(&step);
+            match &mut command {
+                Command::Genesis(genesis) if is_old => {
+                    genesis.rules = genesis.rules.min(RULES_SHORT_SALES);
+                }
+                Command::SetRules(set) if is_old => set.rules = set.rules.min(RULES_SHORT_SALES),
+                _ => {}
+            }
             let events = pair.apply(stamp, &command);
             let events = events.unwrap_or_else(|wrong| panic!("seed {seed}: {wrong}"));
             let mut replayed = Vec::new();
@@ -107,7 +153,7 @@ fn the_engine_equals_the_model_and_a_replay_also_after_restarts() {
         counts = observer.counts;
     }
     let cases = "BORROWED, REPAID, SET, fee, margin call, MARGIN_CALL, RECALL, bought in, InitialMargin, \
-                 NotBorrowable, HasLoan, MarginCall, Recall";
+                 NotBorrowable, HasLoan, MarginCall, Recall, call met, sold out";
     for case in cases.split(", ") {
         assert!(counts.get(case) >= Some(&20), "too few of {case:?} in {counts:?}");
     }

@@ -97,7 +97,7 @@ pub(crate) fn fork(cluster: &mut Cluster) -> Result<()> {
     let mut branch = Branch::new(cluster, &json!({}))?;
     check(cluster, Check::Fork, |cluster| {
         // The command reaches the disk a moment after its response.
-        let words = ["fork", "--at", &at, "--into", &branch.node.data.to_string_lossy()];
+        let words = ["fork", "--at", &at, "--out", &branch.node.data.to_string_lossy()];
         cluster.until("a fork", |it| it.node(node).tool(&words).ok())?;
         branch.start(cluster)?;
         let open = branch.open_orders(cluster, "marker")?;
@@ -196,7 +196,7 @@ pub(crate) fn skip(cluster: &mut Cluster) -> Result<()> {
             "fork",
             "--at",
             &sequence,
-            "--into",
+            "--out",
             &forked.node.data.to_string_lossy(),
         ])?;
         restored.restore_from(&first.node)?;

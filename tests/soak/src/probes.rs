@@ -128,8 +128,15 @@ pub(crate) fn check_disconnect(cluster: &mut Cluster, node: usize) -> Result<()>
 /// Queries a node's report database, and returns the rows as CSV without the header.
 pub(crate) fn query_report(cluster: &Cluster, node: usize, sql: &str) -> Result<Vec<String>> {
     let url = cluster.node(node).database_url();
-    let csv =
-        cluster.node(node).tool(&["report", "--csv", "--url", &url, "--sql", sql, "--data"])?;
+    let csv = cluster.node(node).tool(&[
+        "report",
+        "--csv",
+        "--database",
+        &url,
+        "--sql",
+        sql,
+        "--data",
+    ])?;
     Ok(csv.lines().skip(1).map(str::to_owned).collect())
 }
 

@@ -111,7 +111,6 @@ impl FakeVenue {
 fn serve(state: &State, stream: TcpStream) {
     let mut path = String::new();
     stream.set_nodelay(true).unwrap();
-    #[expect(clippy::result_large_err, reason = "the type of the library's callback")]
     let see = |request: &Request, response: Response| {
         path = request.uri().to_string();
         Ok(response)

@@ -186,8 +186,14 @@ fn a_bundle_comes_to_the_same_elsewhere() {
     bundle::pack(&data, (moment(6_500), moment(8_000)), &file, &mut Vec::new()).unwrap();
     let again =
         |to| output_of(|out| assert!(bundle::replay(&file, to, (false, true), out).unwrap()));
-    assert!(again(None).starts_with(&outcome(&data, 8_000).to_string()));
-    assert!(again(moment(7_000)).starts_with(&outcome(&data, 7_000).to_string()));
+    // Its hashes cover the stand-ins of the keys.
+    let opened = bundle::open(&file).unwrap();
+    check_intact(opened.folder());
+    for (to, last) in [(None, 8_000), (moment(7_000), 7_000)] {
+        let replayed = outcome(opened.folder(), last);
+        assert_eq!(replayed.sequence, last);
+        assert!(again(to).starts_with(&replayed.to_string()));
+    }
     let bytes = fs::read(&file).unwrap();
     assert!(bytes.len() < 1 << 20, "{} bytes", bytes.len());
     assert!(
@@ -195,7 +201,11 @@ fn a_bundle_comes_to_the_same_elsewhere() {
             && !bytes.windows(32).any(|it| it == [7; 32])
     );
     let state_of = |data: &Path| {
-        output_of(|out| state(data, moment(7_000), &StateFilter::default(), out).unwrap())
+        let wanted = StateFilter { json: true, ..StateFilter::default() };
+        let shown = output_of(|out| state(data, moment(7_000), &wanted, out).unwrap());
+        let mut shown: serde_json::Value = serde_json::from_str(&shown).unwrap();
+        assert!(shown["stateHash"].take().is_string());
+        shown
     };
     assert_eq!(state_of(bundle::open(&file).unwrap().folder()), state_of(&data));
     let forked = folders.path("fork");

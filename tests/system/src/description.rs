@@ -78,7 +78,9 @@ fn every_route_is_described_and_no_other() {
         "gateway/binance/spot/src/router.rs",
     ]
     .map(read)
-    .concat();
+    .concat()
+    // The formatter may put a path on a line of its own.
+    .replace(char::is_whitespace, "");
     for path in texts(&routers, ".route(\"") {
         let is_socket = path == "/stream" || path.starts_with("/ws") || path.starts_with("/sbe/");
         if !is_socket && path != "/" && !path.contains('{') {

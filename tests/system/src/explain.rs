@@ -3,6 +3,7 @@
 mod manual;
 mod order;
 mod order_options;
+mod public;
 mod random;
 mod short_sales;
 
@@ -162,6 +163,14 @@ const VENUE: &str = "
     deposit carol 100 BTC
     deposit carol 10000 USDT";
 
+const CONTRACT: &str = "
+    account insurance
+    account alice
+    account bob
+    contract LTC.P LTC/USDT.F reference 100 insurance=insurance name=LTC margin_asset=USDT brackets=50000:0.005:100
+    deposit alice 1000 USDT.F
+    deposit bob 1000 USDT.F";
+
 /// Asserts that the text contains all `parts`, in this order.
 #[track_caller]
 fn check(text: &str, parts: &[&str]) {
@@ -262,15 +271,15 @@ fn a_rejected_order_says_at_which_check_and_what_decided() {
     );
     for (id, parts) in [
         ("permission", ["permission to trade", "account may not trade", ""]),
-        ("tick", ["PRICE_FILTER", "price 100.005", "tick 0.01"]),
+        ("tick", ["tick size (PRICE_FILTER)", "price 100.005", "tick 0.01"]),
         ("lot", ["LOT_SIZE", "quantity 1.05", "step 0.1"]),
         ("notional", ["MIN_NOTIONAL", "notional 0.2", "min 5"]),
-        ("funds", ["funds: insufficient balance", "free 7 USDT", "needed 100"]),
+        ("funds", ["funds: the free balance is too small", "free 7 USDT", "needed 100"]),
         ("maker", ["would match immediately: ", "price 101", "best ask 101"]),
         ("stop", ["would trigger immediately: ", "stop price 102", "last price 101"]),
         ("late", ["deadline: the deadline of the command has passed", "deadline", "stored time"]),
         ("shape", ["combination of fields: ", "not supported", ""]),
-        ("halt", ["status of the instrument: market is closed", "status HALT", ""]),
+        ("halt", ["status of the instrument: trading is halted", "status HALT", ""]),
     ] {
         let text = log.text(id);
         check(
@@ -308,16 +317,16 @@ fn what_may_not_rest_says_what_it_could_not_have() {
         &[
             "at once   traded 2",
             "partly filled: 2 @ 100 as taker against #1",
-            "expired: immediate-or-cancel; executed 2",
+            "expired: it may not rest, and could take no more at once (IOC); executed 2",
             "why it was not filled completely",
-            "it took what it could at once and may not rest (IOC): the best ask was 102, above its limit of 101",
+            "no more at once (IOC): the best ask was 102, above its limit of 101",
         ],
     );
-    check(&log.text("4"), &["only 5 of 9 were available at 102 or lower (FOK)"]);
-    check(&log.text("5"), &["expired: no liquidity", "there was no bid left for it to take"]);
+    check(&log.text("4"), &["(FOK): the book showed only 5 of 9 at 102 or lower"]);
+    check(&log.text("5"), &["expired", "nothing was left that it could take: there was no bid"]);
     check(
         &log.text("6"),
-        &["it could take nothing at once", "the best ask was 102, above its limit of 90"],
+        &["could take no more at once", "the best ask was 102, above its limit of 90"],
     );
 }
 
@@ -334,7 +343,7 @@ fn prevented_self_trades_are_reported_on_both_sides() {
         &[
             "a trade with #3 @ 100 was prevented",
             "EXPIRE_MAKER, 2 of it",
-            "expired in match: self-trade",
+            "expired in match: it met an order",
         ],
     );
     let taker = log.text("3");
@@ -343,7 +352,10 @@ fn prevented_self_trades_are_reported_on_both_sides() {
         &taker,
         &["rests: buy 100, 1 of 1", "with #4 @ 100 was prevented", "open: rests, 1 of 1"],
     );
-    check(&log.text("4"), &["expired in match: self-trade", "it met an order of the same owner"]);
+    check(
+        &log.text("4"),
+        &["expired in match: it met an order", "it met an order of the same owner"],
+    );
 }
 
 #[test]
@@ -364,7 +376,7 @@ fn a_stop_says_which_trade_triggered_it_or_that_none_did() {
     );
     let waiting = ["open: waits for its trigger", "no trade reached its stop price 120"];
     check(&log.text("4"), &waiting);
-    check(&log.text("4"), &["the highest trade since it came was 96"]);
+    check(&log.text("4"), &["the highest trade while it was open was 96"]);
 }
 
 #[test]
@@ -390,9 +402,55 @@ fn an_order_that_was_never_reached_says_so() {
             "why it was not filled\n",
             "the best ask is 103, above its limit of 90",
             "2 in 1 better level",
-            "the market never traded at 90 or lower while it was open: the lowest trade was 99",
+            "the market never traded at 90 or lower: the lowest trade while it was open was 99",
         ],
     );
+}
+
+#[test]
+fn a_stop_that_is_reached_in_the_closing_auction_says_so() {
+    let log = Log::of(
+        "bob sell 1 @ 100
+         bob buy 1 @ 100
+         alice stop_loss sell 1 stop 95 id=stop
+         status BTCUSDT CLOSING_AUCTION
+         bob buy 1 @ 94
+         carol sell 1 @ 94
+         status BTCUSDT CLOSED",
+    );
+    check(&log.text("stop"), &["- the market is closed", "- trade 2 at 94 reached its trigger"]);
+}
+
+#[test]
+fn a_rejected_fill_or_kill_on_a_contract_has_what_was_available() {
+    let mut writer = Writer::begun();
+    writer.send(CONTRACT);
+    writer.send(
+        "bob futures sell 1 @ 101 stp=expire_maker
+         bob futures sell 5 @ 103 stp=expire_maker
+         alice futures buy 2 @ 102 fok stp=expire_maker id=all",
+    );
+    check(&writer.finish().text("all"), &["failed ", "best ask 101", "quantity 2", "available 1"]);
+}
+
+#[test]
+fn a_closed_algo_order_has_the_reason_of_any_other_order() {
+    let mut writer = Writer::begun();
+    writer.send(CONTRACT);
+    writer.send(
+        "alice algo stop sell 1 @ 94 trigger=95 stp=expire_maker id=canceled
+         alice cancel_algos
+         alice algo stop sell 1 @ 94 trigger=95 stp=expire_maker id=expired
+         mass cancel alice",
+    );
+    let log = writer.finish();
+    for (id, reason) in [("canceled", CloseReason::Requested), ("expired", CloseReason::Exchange)] {
+        let step = format!("{id}: {}", reason.text());
+        check(
+            &log.text(id),
+            &[&step, "why it was not filled", reason.text(), "did not fall to 95"],
+        );
+    }
 }
 
 #[test]

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use accounts::{Account, Accounts, Kept};
+use accounts::{Account, Accounts, Kept, Page};
 use engine::Engine;
 use itch::{Message, MessageSink, Session, Translator};
 use marketdata::orders::OrderBooks;
@@ -229,7 +229,8 @@ fn spot_shows_nothing_of_futures() {
         assert!(!locates.0.contains(&it.id.0) && !books.book(it.id).unwrap().is_wrong());
         for account in accounts.iter() {
             assert!(!account.balances.contains_key(&contract.wallet));
-            let mut orders = account.on(it.id).into_iter().flat_map(|it| it.orders());
+            let orders = accounts.orders_in(account.id, it.id, &Page::newest(usize::MAX));
+            let mut orders = orders.iter().map(|order| order.id);
             assert!(orders.all(|id| accounts.order(id).is_none() && !account.open().contains(&id)));
         }
     }

@@ -66,17 +66,6 @@ struct Tables {
     waiting: VecDeque<CommandEvents>,
 }
 
-fn cut<T>(rows: impl DoubleEndedIterator<Item = T>, page: &Page) -> Vec<T> {
-    match page.is_from_start {
-        true => rows.take(page.limit).collect(),
-        false => {
-            let mut rows: Vec<T> = rows.rev().take(page.limit).collect();
-            rows.reverse();
-            rows
-        }
-    }
-}
-
 impl Tables {
     /// The tables hold only real trades, so they know nothing of a synthetic history.
     fn write(&mut self, (began, mut events): CommandEvents) {
@@ -105,11 +94,9 @@ impl HistoryStore for Tables {
 
     fn orders(&mut self, of: &Owner, page: &Page) -> Result<Vec<Order>, HistoryError> {
         let accounts = &self.written.views.accounts;
-        let orders = accounts.orders_on(of.account, of.instrument);
-        Ok(cut(orders.filter(|it| page.holds(it.id.0, it.created)), page)
-            .into_iter()
-            .map(|it| it.into_owned())
-            .collect())
+        let all = accounts.orders_in(of.account, of.instrument, &Page::newest(EVERYTHING));
+        let orders = all.into_iter().filter(|order| page.holds(order.id.0, order.created));
+        Ok(page.cut(orders.map(|order| order.into_owned())))
     }
 
     fn order_lists(
@@ -123,7 +110,7 @@ impl HistoryStore for Tables {
         let lists = lists.into_iter().filter(|it| page.holds(it.id.0, it.updated));
         let symbol =
             |it: &OrderList| views.market.instrument(it.instrument).unwrap().definition.symbol;
-        Ok(cut(lists.map(|it| (it.clone(), symbol(it))), page))
+        Ok(page.cut(lists.map(|it| (it.clone(), symbol(it)))))
     }
 
     fn fills(&mut self, of: &Owner, order: u64, page: &Page) -> Result<Vec<Fill>, HistoryError> {
@@ -133,12 +120,12 @@ impl HistoryStore for Tables {
             |it: &Fill| (order == 0 || it.order.0 == order) && page.holds(it.trade.0, it.stamp);
         let mut fills: Vec<Fill> = fills.filter(is_queried).collect();
         fills.sort_by_key(|it| it.trade);
-        Ok(cut(fills.into_iter(), page))
+        Ok(page.cut(fills.into_iter()))
     }
 
     fn trades(&mut self, of: Symbol, page: &Page) -> Result<Vec<TradeRow>, HistoryError> {
         let rows: Vec<TradeRow> = self.instrument(of).trades.recent(EVERYTHING).collect();
-        Ok(cut(rows.into_iter().filter(|it| page.holds(it.id.0, it.stamp)), page))
+        Ok(page.cut(rows.into_iter().filter(|it| page.holds(it.id.0, it.stamp))))
     }
 
     fn aggregate_trades(
@@ -146,9 +133,9 @@ impl HistoryStore for Tables {
         of: Symbol,
         page: &Page,
     ) -> Result<Vec<AggregateTrade>, HistoryError> {
-        let rows = self.instrument(of).trades.recent_aggregates(EVERYTHING);
+        let rows = self.instrument(of).trades.aggregates_between(None, None, EVERYTHING);
         let rows: Vec<AggregateTrade> = rows.collect();
-        Ok(cut(rows.into_iter().filter(|it| page.holds(it.id.0, it.stamp)), page))
+        Ok(page.cut(rows.into_iter().filter(|it| page.holds(it.id.0, it.stamp))))
     }
 
     fn first_trade(&mut self, of: Symbol) -> Result<Option<Stamp>, HistoryError> {
@@ -268,6 +255,7 @@ fn begin_query(
         Ok(HistoryResponse::AwaitsCandles) => panic!("nothing is mirrored"),
         Ok(HistoryResponse::Complete(text)) => Ok(text),
         Ok(HistoryResponse::List(_)) => panic!("{method} is no long list"),
+        Ok(HistoryResponse::Blocking(_)) => panic!("{method} does not block"),
         Ok(HistoryResponse::Candles(mut work)) => {
             Ok(work(&core.views, std::time::Duration::MAX).unwrap())
         }

@@ -42,7 +42,7 @@ pub(crate) fn blocks(page: &str) -> Vec<Block> {
 
 /// All pages, by their paths from the root.
 fn pages() -> Vec<String> {
-    let mut pages = Vec::from(["README.md", "CHANGELOG.md", "CHANGELOG-0.7.md"].map(str::to_owned));
+    let mut pages = Vec::from(["README.md", "CHANGELOG.md"].map(str::to_owned));
     let mut folders = vec!["docs".to_owned()];
     while let Some(folder) = folders.pop() {
         for entry in fs::read_dir(root().join(&folder)).unwrap() {
@@ -303,11 +303,6 @@ fn the_program_prints_each_file_that_a_page_asks_it_for() {
         assert!(!printed_page(&name).is_empty(), "{name}");
     }
     assert_eq!(printed_page("nginx.conf"), read("packages/deploy/nginx.conf"));
-}
-
-#[test]
-fn the_name_of_a_removed_page_leads_to_its_content() {
-    assert!(printed_page("operate/network").contains("\n## Network\n"));
 }
 
 #[test]

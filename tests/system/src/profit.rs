@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use pnl::{EventTracker, Tracker};
+use pnl::{EventTracker, TrackedAccount, TrackedAccounts, Tracker};
 use protocol::short_sales::LoanCause;
 use protocol::{AccountId, AssetId, Event, InstrumentId, SCALE, StpMode, TransferDirection};
 use random_log::{RandomLog, Shape};
@@ -164,4 +164,44 @@ fn loans_change_no_wealth_and_their_fees_are_part_of_the_profit() {
         sums.iter_mut().zip(counts).for_each(|(sum, count)| *sum += count);
     }
     assert!(sums[0] > 1_000 && sums[3] > 0 && sums[4] > 0, "{sums:?}");
+}
+
+#[test]
+fn trackers_that_read_together_and_are_saved_give_the_figures_of_single_ones() {
+    let shape = Shape { accounts: ACCOUNTS, open_orders: 100, ..Shape::default() };
+    let seed = test_support::seed();
+    let logs = [
+        RandomLog::extended(seed, shape),
+        RandomLog::short_sales(seed, shape),
+        RandomLog::futures(seed, shape),
+    ];
+    let mut fills = 0;
+    for log in logs {
+        let mut singles = Vec::new();
+        for number in 1..=ACCOUNTS {
+            let tracker =
+                |quote| EventTracker::new(&format!("member{number}"), Tracker::new(quote, None));
+            singles.extend(["USDT", "BNB", "USDT.F"].map(tracker));
+        }
+        let mut together = TrackedAccounts::default();
+        together.all.extend(singles.iter().cloned().map(TrackedAccount::new));
+        log.play(3_000, |sequence, stamp, events| {
+            let Some(Event::CommandBegan(command)) = events.first() else { return };
+            for event in events {
+                singles.iter_mut().for_each(|single| single.apply(event, stamp));
+                together.apply(event, command);
+            }
+            if sequence.0 % 300 != 0 {
+                return;
+            }
+            together.end_command();
+            together = TrackedAccounts::load(&together.save()).unwrap();
+            for (single, tracked) in singles.iter_mut().zip(&mut together.all) {
+                let expected = single.summary(Vec::new());
+                assert_eq!(tracked.events.summary(Vec::new()), expected, "seed {seed}, {sequence}");
+                fills += expected.map_or(0, |summary| summary.fills);
+            }
+        });
+    }
+    assert!(fills > 1_000, "{fills}");
 }

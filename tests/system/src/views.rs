@@ -1,10 +1,13 @@
 //! Tests that account views agree with the engine, survive a save and load unchanged, and then continue as before.
 
-use accounts::{Accounts, Kept};
+use std::collections::BTreeMap;
+
+use accounts::{Absence, Accounts, Kept, Page};
 use engine::Engine;
 use protocol::command::account_permission;
+use protocol::random::Random;
 use protocol::short_sales::StockMargin;
-use protocol::{Event, Sequence, Sequenced};
+use protocol::{AccountId, Event, InstrumentId, OrderId, Sequence, Sequenced, Stamp};
 use random_log::{RandomLog, Shape};
 
 /// Runs a random log, and reloads the saved views every `interval` commands.
@@ -55,6 +58,83 @@ fn smaller_limits_keep_the_newest() {
     );
 }
 
+fn random_page(random: &mut Random, id_max: u64, stamps: &[Stamp]) -> Page {
+    let mut stamp_or = |unbounded| {
+        let stamp = stamps[random.below(stamps.len() as u64) as usize];
+        if random.chance(1, 2) { stamp } else { unbounded }
+    };
+    Page {
+        start: stamp_or(Stamp(0)),
+        end: stamp_or(Stamp::NEVER),
+        from: if random.chance(1, 2) { random.below(id_max) } else { 0 },
+        is_from_start: random.chance(1, 2),
+        limit: 1 + random.below(200) as usize,
+    }
+}
+
+#[test]
+fn pages_equal_a_scan_and_only_what_was_evicted_is_reported_as_missing() {
+    let account = AccountId(1);
+    let instrument = InstrumentId(1);
+    let mut all = Accounts::new(Kept { closed_orders_max: 99_999, fills_max: 99_999 }, 1);
+    let mut few = Accounts::new(Kept { closed_orders_max: 150, fills_max: 300 }, 1);
+    let mut stamps = Vec::new();
+    let mut id_max = 0;
+    let shape = Shape { accounts: 2, instruments: 1, ..Shape::default() };
+    RandomLog::extended(3, shape).play(20_000, |_, stamp, events| {
+        stamps.push(stamp);
+        let newest = events.iter().rev().find_map(Event::opened_order);
+        id_max = newest.map_or(id_max, |opened| opened.order.0 + 100);
+        for accounts in [&mut all, &mut few] {
+            events.iter().for_each(|event| accounts.apply(event, stamp));
+            accounts.settle();
+        }
+    });
+    let orders_of = |accounts: &Accounts| {
+        let found = (0..id_max).filter_map(|id| accounts.find(account, instrument, OrderId(id)));
+        Vec::from_iter(found.map(|order| order.into_owned()))
+    };
+    let fills = Vec::from_iter(all.account(account).unwrap().on(instrument).unwrap().fills.iter());
+    let all_orders = orders_of(&all);
+    let few_orders = orders_of(&few);
+    let mut random = Random::new(5);
+    let mut incomplete = 0;
+    for _ in 0..500 {
+        let page = random_page(&mut random, id_max, &stamps);
+        for (accounts, orders) in [(&all, &all_orders), (&few, &few_orders)] {
+            let held = orders.iter().filter(|order| page.holds(order.id.0, order.created));
+            let found = accounts.orders_in(account, instrument, &page);
+            assert!(found.iter().map(AsRef::as_ref).eq(page.cut(held)), "{page:?}");
+        }
+        let page = random_page(&mut random, fills.last().unwrap().trade.0, &stamps);
+        let order = fills[random.below(fills.len() as u64) as usize].order;
+        let order = random.chance(1, 2).then_some(order);
+        let expected = page.cut(fills.iter().copied().filter(|fill| {
+            page.holds(fill.trade.0, fill.stamp) && order.is_none_or(|id| id == fill.order)
+        }));
+        let [of_all, of_few] =
+            [&all, &few].map(|accounts| accounts.fills_in(account, instrument, order, &page));
+        assert!(of_all.is_complete);
+        incomplete += usize::from(!of_few.is_complete);
+        for found in [of_all, of_few].into_iter().filter(|found| found.is_complete) {
+            let found = Vec::from_iter(found.fills.into_iter().map(|(fill, _)| fill));
+            assert_eq!(found, expected, "{page:?}, {order:?}");
+        }
+    }
+    assert!((50..450).contains(&incomplete), "{incomplete}");
+
+    let mut without_fills = 0;
+    for id in (0..id_max).map(OrderId).filter(|id| few.find(account, instrument, *id).is_none()) {
+        let has_fills = all.find(account, instrument, id).map(|order| order.has_fills());
+        match (few.absence(account, instrument, id), has_fills) {
+            (Absence::WithoutFills, Some(false)) => without_fills += 1,
+            (Absence::NeverPlaced, None) | (Absence::MayHaveFills, Some(_)) => {}
+            wrong => panic!("{id:?}: {wrong:?}"),
+        }
+    }
+    assert!(without_fills > 0);
+}
+
 #[test]
 fn the_views_give_a_short_seller_the_margin_of_the_engine_also_after_a_load() {
     let kept = Kept { closed_orders_max: 100, fills_max: 100 };
@@ -65,7 +145,7 @@ fn the_views_give_a_short_seller_the_margin_of_the_engine_also_after_a_load() {
         let mut slots = random_log::slots();
         let mut engine = Engine::new();
         let mut accounts = Accounts::new(kept, 1);
-        let mut stocks = std::collections::BTreeMap::new();
+        let mut stocks = BTreeMap::new();
         for sequence in (1..=3_000).map(Sequence) {
             let (stamp, command) = slots.resolve(&log.next());
             let mut events = Vec::new();

@@ -4,7 +4,7 @@ use crate::files::{File, Finding};
 use crate::source::words;
 
 /// The judge decides whether a user's bot is called broken, so anyone must be able to check it.
-pub(crate) const PLAIN: &[&str] = &["clients/certify/src/judge/"];
+pub(crate) const PLAIN: &[&str] = &["tools/certify/src/judge/"];
 
 pub(crate) fn dense_forms(file: &File) -> Vec<Finding> {
     if !file.is_below(PLAIN) {

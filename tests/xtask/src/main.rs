@@ -54,7 +54,7 @@ usage: cargo xtask <what>
                                others, side by side
   bench order [...]            instructions per order of the whole server, by stage and protocol; needs valgrind
   bench latency [...]          the README's table: a bot's orders on the demo, beside an echo server
-  bench futures|cluster|peak|day|close|restart|backtest|wires [...]
+  bench futures|cluster|peak|day|close|restart|backtest|reads|wires [...]
                                release benchmarks; further arguments go to the bench
   bench operations a|b|c FILE  writes an operation file, for `outcry bench engine --ops`
   crash [--serve | --processes] [--runs N]

@@ -6,8 +6,8 @@ const INDEX: &str = "docs/README.md";
 const INTERNALS: &str = "docs/internals/";
 pub(crate) const GUIDES: &str = "docs/guides/";
 
-/// The length of the manual in release 0.10.
-const MANUAL_WORDS_MAX: usize = 80_047;
+/// 3,000 fewer than release 0.11 has.
+const MANUAL_WORDS_MAX: usize = 76_752;
 const GUIDE_WORDS_MAX: usize = 900;
 
 pub(crate) fn long_manual(files: &[File]) -> Option<Finding> {

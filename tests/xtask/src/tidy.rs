@@ -38,13 +38,12 @@ const FLOATS_ALLOWED: &[&str] = &[
     "tests/xtask/",
     "tests/bench/",
     "tools/load/src/latency.rs",
-    "app/src/load/chart.rs",
     "common/sbe/src/float.rs",
     "gateway/core/src/latency/windows.rs",
     "gateway/faults/src/draw.rs",
     "gateway/server/src/metrics.rs",
     "marketdata/generator/",
-    "marketdata/recordings/src/path/related/",
+    "tools/recordings/src/path/related/",
 ];
 /// The crates that must be pure functions of their input.
 const PURE: &[&str] = &["common/protocol/src/", "engine/src/"];

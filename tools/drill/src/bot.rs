@@ -6,8 +6,13 @@ use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
+use bot_runner::blocked;
+use bot_runner::folder_view::FolderView;
+use bot_runner::problems::{self, Problem};
 use bot_runner::process::{BotProcess, Destination, Environment};
+use bot_runner::run_files::{RunFiles, kept_text};
 use certify::Status;
+use certify::judge::Trace;
 use certify::text::now;
 use cli_support::Signals;
 use cli_support::report_file::ReportFile;
@@ -16,10 +21,12 @@ use crate::audit::read_orders;
 use crate::bot_verdict::{History, Outage};
 use crate::clock::FakeClock;
 use crate::cluster::{Layout, ManagedCluster, StartNodes};
+use crate::conditions::Conditions;
 use crate::fault::{Fault, FaultPlan, choose};
 use crate::injector::{FaultInjector, interrupt_check};
 use crate::load_balancer::LoadBalancer;
 use crate::options::{Connect, DrillBot};
+use crate::power;
 use crate::roles::{RoleHistory, RolePoller};
 use crate::scratch::Scratch;
 use crate::tap::Recorder;
@@ -44,25 +51,74 @@ pub fn bot(
     out: &mut dyn Write,
 ) -> Result<Status> {
     args.isolation.check(&args.command)?;
+    args.isolation.require_program(&args.command)?;
     let has_stocks = args.stocks || args.config.is_some();
     ensure!(has_stocks || !args.short_sales, "--short-sales is about stocks: add --stocks");
     args.report.iter().try_for_each(ReportFile::check)?;
-    let FaultPlan { faults, faketime, left_out } =
-        choose(&args.fault, NODES, FakeClock::library())?;
+    let FaultPlan { faults, faketime, left_out, lacks_named_fault } =
+        choose(&args.fault, NODES, FakeClock::library(), power::check_possible)?;
     left_out.iter().for_each(|line| eprintln!("drill: {line}"));
-    let run = |plan| run(args, plan, faketime.as_deref(), start_nodes, signals);
-    let history = run(Plan::Faults(&faults))?;
-    let mut controls = Vec::new();
-    for number in (1..=CONTROL_RUNS).filter(|_| history.needs_controls()) {
-        eprintln!("drill: control run {number} of {CONTROL_RUNS}, without faults");
-        match run(Plan::Control(history.control_time())) {
-            Ok(control) if control.is_complete() => controls.push(control.trace()),
-            Ok(_) => eprintln!("drill: the control run ended early"),
-            Err(error) => eprintln!("drill: the control run failed: {error:#}"),
+    let files = RunFiles::prepare(&args.isolation)?;
+    let mut drill = Drill {
+        args,
+        faketime: faketime.as_deref(),
+        start_nodes,
+        signals,
+        files,
+        blocked: Vec::new(),
+    };
+    let ran = drill.run_with_controls(&faults);
+    // The list often says why the bot could not be run.
+    write!(out, "{}", problems::text(&drill.blocked))?;
+    let run_files = drill.files.keep();
+    run_files.iter().try_for_each(|folder| writeln!(out, "{}", kept_text(folder)))?;
+    let (mut history, controls) = ran?;
+    history.left_out.extend(left_out);
+    history.lacks_named_fault = lacks_named_fault;
+    history.report(&Vec::from_iter(&controls), args, &drill.blocked, run_files, out)
+}
+
+/// What all runs of a drill share.
+struct Drill<'a> {
+    args: &'a DrillBot,
+    faketime: Option<&'a Path>,
+    start_nodes: StartNodes<'a>,
+    signals: &'a Signals,
+    files: RunFiles,
+    /// What the bot could not reach in any run.
+    blocked: Vec<Problem>,
+}
+
+impl Drill<'_> {
+    #[allow(clippy::print_stderr, reason = "progress, not a log line")]
+    fn run_with_controls(&mut self, faults: &[Fault]) -> Result<(History, Vec<Trace>)> {
+        let history = self.run("faults", Plan::Faults(faults))?;
+        let mut controls = Vec::new();
+        for number in (1..=CONTROL_RUNS).filter(|_| history.needs_controls()) {
+            if let Some(failure) = self.files.failure() {
+                eprintln!("drill: no control run, so some checks may stay unclear. {failure}");
+                break;
+            }
+            eprintln!("drill: control run {number} of {CONTROL_RUNS}, without faults");
+            match self.run(&format!("control-{number}"), Plan::Control(history.control_time())) {
+                Ok(control) if control.is_complete() => controls.push(control.trace()),
+                Ok(_) => eprintln!("drill: the control run ended early"),
+                Err(error) => eprintln!("drill: the control run failed: {error:#}"),
+            }
+            interrupt_check(self.signals)()?;
         }
-        interrupt_check(signals)()?;
+        Ok((history, controls))
     }
-    history.report(&Vec::from_iter(&controls), args, out)
+
+    fn run(&mut self, name: &str, plan: Plan<'_>) -> Result<History> {
+        let folder = platform::temporary::folder("outcry-drill-bot-")?;
+        let view = self.files.open_view(name, folder.path())?;
+        let bot_folder = folder.path().join("bot");
+        std::fs::create_dir(&bot_folder)?;
+        let history = run_cluster(self, plan, &bot_folder, view.as_ref());
+        blocked::add_new(&mut self.blocked, blocked::of_ended_bot(&bot_folder));
+        history
+    }
 }
 
 #[derive(Clone, Copy)]
@@ -74,15 +130,14 @@ enum Plan<'a> {
 
 /// Runs the bot against a new cluster.
 #[allow(clippy::print_stderr, reason = "progress, not a log line")]
-fn run(
-    args: &DrillBot,
+fn run_cluster(
+    drill: &Drill<'_>,
     plan: Plan<'_>,
-    faketime: Option<&Path>,
-    start_nodes: StartNodes<'_>,
-    signals: &Signals,
+    bot_folder: &Path,
+    view: Option<&FolderView>,
 ) -> Result<History> {
-    let (scratch, bot_folder) =
-        (Scratch::new()?, platform::temporary::folder("outcry-drill-bot-")?);
+    let Drill { args, faketime, start_nodes, signals, .. } = *drill;
+    let scratch = Scratch::new()?;
     eprintln!("drill: {NODES} nodes start");
     let mirrors = &vec![args.mirrors.clone(); NODES];
     let layout = Layout {
@@ -91,32 +146,46 @@ fn run(
         has_short_sales: args.short_sales,
         has_market: true,
         mirrors,
+        feed_books: &args.feed,
+        settings: &args.mirrors.set,
         ..scratch.layout(NODES, faketime)
     };
     let mut own = start_nodes(layout, &mut interrupt_check(signals))?;
     let contacts = own.client().clone();
     contacts.wait_for_all(interrupt_check(signals))?;
-    let watch = RolePoller::start(&contacts, Instant::now());
+    let mut history = History { conditions: Conditions::of(&mut *own)?, ..History::default() };
+    let (calm_time, mut faults) = match plan {
+        Plan::Faults(faults) => (Duration::from_secs(args.every), faults.to_vec()),
+        Plan::Control(time) => (time, Vec::new()),
+    };
+    if faults.contains(&Fault::Power) && !history.conditions.is_synced() {
+        let reason = "the log must keep every order by which the bot is judged: use --set log.durability=sync";
+        ensure!(
+            !args.fault.iter().any(|faults| faults.names(Fault::Power)),
+            "--fault power is not possible: {reason}"
+        );
+        faults.retain(|fault| *fault != Fault::Power);
+        let line = format!("the fault `power` is left out: {reason}");
+        eprintln!("drill: {line}");
+        history.left_out.push(line);
+    }
+    let watch = RolePoller::start(&contacts, Instant::now())?;
     let recorder = Recorder::default();
     let (proxies, mut environment) = open_proxies(args.connect, &*own, &watch.history, &recorder)?;
-    environment.set("BOT_DIR", &bot_folder.path().to_string_lossy());
+    environment.set("BOT_DIR", &bot_folder.to_string_lossy());
     own.start_bots(SEED)?;
     let process = BotProcess::start(
-        &args.isolation.command(&args.command, &environment)?,
+        &args.isolation.command(&args.command, &environment, view)?,
         &environment,
         Destination::Inherited,
     )?;
-    let mut run = Run { process, recorder, signals, history: History::default() };
+    let mut run = Run { process, recorder, signals, history };
     run.history.patience = args.patience * 1_000;
     run.history.facts.has_short_sales = args.short_sales;
     run.history.facts.assets.extend(own.bot_symbols().iter().cloned());
     let (every, patience) = (Duration::from_secs(args.every), Duration::from_secs(args.patience));
     eprintln!("drill: waiting for the bot's first request");
-    run.wait_for_first_request(patience)?;
-    let (calm_time, faults) = match plan {
-        Plan::Faults(faults) => (every, faults),
-        Plan::Control(time) => (time, &[][..]),
-    };
+    run.wait_for_first_request(patience, args.isolation.advice_without_requests())?;
     let faults = Vec::from_iter(
         faults.iter().flat_map(|fault| std::iter::repeat_n(*fault, args.runs as usize)),
     );
@@ -200,17 +269,16 @@ impl Run<'_> {
         Ok(())
     }
 
-    fn wait_for_first_request(&mut self, patience: Duration) -> Result<()> {
+    fn wait_for_first_request(&mut self, patience: Duration, advice: &str) -> Result<()> {
         self.wait(patience, |it| !it.record.is_empty())?;
         interrupt_check(self.signals)()?;
-        let advice = "it must connect to BASE_HTTP or BASE_WS from its environment";
         match (self.history.record.is_empty(), self.history.facts.exits.first()) {
             (false, _) => Ok(()),
             (true, Some((_, status))) => {
                 bail!("the bot ended before it sent a request ({status}); {advice}")
             }
             (true, None) => bail!(
-                "the bot sent no request in {} s; {advice}, or needs more --patience",
+                "the bot sent no request in {} s; {advice}; a slow start needs more --patience",
                 patience.as_secs()
             ),
         }

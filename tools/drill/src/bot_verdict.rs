@@ -2,9 +2,11 @@
 
 use std::collections::BTreeSet;
 use std::io::Write;
+use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
+use bot_runner::problems::Problem;
 use certify::Status;
 use certify::drill_report::{DrillFinding, DrillReport};
 use certify::judge::{
@@ -15,9 +17,12 @@ use certify::record::{Entry, Kind};
 use certify::text::Millis;
 use certify::truth::Orders;
 use cli_support::text::{command_line, count, one_line};
+use html_page::Fact;
 
+use crate::conditions::Conditions;
 use crate::fault::Fault;
 use crate::options::DrillBot;
+use crate::power;
 
 /// Orders in this time before the end are not expected to have a response.
 const LAST_ORDERS_MS: Millis = 2_000;
@@ -46,6 +51,10 @@ pub(crate) struct History {
     pub(crate) patience: Millis,
     /// Why the run ended early.
     pub(crate) cut_short: Option<&'static str>,
+    pub(crate) conditions: Conditions,
+    /// One sentence for each fault that was not possible, and whether one of them was requested by name.
+    pub(crate) left_out: Vec<String>,
+    pub(crate) lacks_named_fault: bool,
 }
 
 impl History {
@@ -124,6 +133,8 @@ impl History {
         &self,
         controls: &[&Trace],
         args: &DrillBot,
+        problems: &[Problem],
+        run_files: Option<PathBuf>,
         out: &mut dyn Write,
     ) -> Result<Status> {
         let orders = &self.orders;
@@ -148,8 +159,13 @@ impl History {
         }
         let (status, conclusion) = self.conclusion(&findings, args.strict);
         writeln!(out, "{conclusion}")?;
+        let mut conditions = self.conditions.json();
+        conditions["leftOut"] = self.left_out.clone().into();
+        conditions["powerFailureLimits"] = self.power_limits().into();
         let report = DrillReport {
             command: command_line(&args.command),
+            facts: self.tested(),
+            conditions,
             status,
             conclusion: conclusion[..1].to_uppercase() + &conclusion[1..],
             is_strict: args.strict,
@@ -157,9 +173,23 @@ impl History {
             record: &self.record,
             orders,
             exits: &self.facts.exits,
+            problems,
+            run_files,
         };
         report.write(&args.report)?;
         Ok(status)
+    }
+
+    /// What was tested, for a report that is filed.
+    fn tested(&self) -> Vec<Fact> {
+        let mut facts = self.conditions.facts(None);
+        facts.extend(self.power_limits().map(|limits| Fact::new("Power failure", limits)));
+        facts.extend(self.left_out.iter().map(|line| Fact::new("Not tested", line)));
+        facts
+    }
+
+    fn power_limits(&self) -> Option<&'static str> {
+        self.outages.iter().any(|outage| outage.fault == Fault::Power).then_some(power::LIMITS)
     }
 
     fn findings(&self, controls: &[&Trace]) -> Vec<DrillFinding> {
@@ -220,6 +250,9 @@ impl History {
                 (Status::Failed, format!("failed: {}: {}", row.name, row.finding.evidence))
             }
             (None, Some(reason)) => (Status::Inconclusive, format!("incomplete: {reason}")),
+            (None, None) if self.lacks_named_fault => {
+                (Status::Inconclusive, "incomplete: a requested fault was left out".to_owned())
+            }
             (None, None) if !is_tried => {
                 (Status::Inconclusive, "not tried: no fault affected the bot".to_owned())
             }

@@ -2,6 +2,8 @@
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
+use std::thread;
+use std::time::{Duration, Instant};
 
 use anyhow::Result;
 use itch::receiver::Addresses;
@@ -33,6 +35,8 @@ pub enum NodeAction {
     Wipe,
     /// Deletes the shared memory of a stopped node, as a reboot of its machine does.
     Reboot,
+    /// Gives it a new boot id from its next start on, by which it notices a reboot.
+    ChangeBootId,
     /// Sets its wall clock this many seconds ahead of the right time.
     SetClock(i64),
     /// Sets `cluster.encryption` for its next start.
@@ -45,6 +49,23 @@ pub enum NodeAction {
 
 /// Called while waiting. An error ends the wait.
 pub type InterruptCheck<'a> = &'a mut dyn FnMut() -> Result<()>;
+
+/// Polls until `is_done`. Returns false if the time is up before that.
+pub(crate) fn wait_until(
+    timeout: Duration,
+    mut interrupt_check: impl FnMut() -> Result<()>,
+    mut is_done: impl FnMut() -> Result<bool>,
+) -> Result<bool> {
+    let began = Instant::now();
+    while !is_done()? {
+        interrupt_check()?;
+        if began.elapsed() >= timeout {
+            return Ok(false);
+        }
+        thread::sleep(Duration::from_millis(10));
+    }
+    Ok(true)
+}
 
 /// The addresses of a cluster's feed, or the reason why it cannot be checked.
 pub type Feed = Result<Addresses, String>;
@@ -70,16 +91,13 @@ pub trait DrillCluster {
     /// The contract to trade, as the admin API names it, or the reason why futures cannot be checked.
     fn contract(&self) -> Result<String, String>;
 
-    /// Whether an action takes effect at the moment when it is requested.
-    fn acts_immediately(&self) -> bool;
-
     fn feed(&self) -> Feed;
 
     /// `None` unless every node has one.
     fn fix_ports(&self) -> Option<FixPorts>;
 
-    /// The proxies between the nodes, if the drill has started the nodes.
-    fn links(&self) -> Option<&Links>;
+    /// `None` for a user's own cluster.
+    fn managed(&mut self) -> Option<&mut dyn ManagedCluster>;
 
     /// Performs the action on the node with this number.
     fn act(
@@ -98,6 +116,9 @@ pub trait ManagedCluster: DrillCluster {
     /// The addresses at which the nodes serve clients.
     fn addresses(&self) -> Vec<SocketAddr>;
 
+    /// [`Layout::settings`], without the values that are secret.
+    fn shown_settings(&self) -> Vec<String>;
+
     /// The key of an account.
     fn key_of(&self, account: &str) -> Result<Credentials>;
 
@@ -110,6 +131,9 @@ pub trait ManagedCluster: DrillCluster {
         nodes: &[usize],
         interrupt_check: InterruptCheck<'_>,
     ) -> Result<()>;
+
+    /// The proxies between the nodes.
+    fn links(&self) -> &Links;
 
     /// The proxies between the primary's nodes and the standby, if there is one.
     fn standby_links(&self) -> Option<&Links>;
@@ -125,11 +149,11 @@ pub trait ManagedCluster: DrillCluster {
 }
 
 /// The nodes that a drill needs.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Default)]
 pub struct Layout<'a> {
-    pub folder: &'a Path,
+    pub folder: PathBuf,
     /// The folder for their shared memory.
-    pub shared: &'a Path,
+    pub shared: PathBuf,
     pub count: usize,
     /// Whether the symbols are stocks.
     pub stocks: bool,
@@ -143,8 +167,6 @@ pub struct Layout<'a> {
     pub symbols: usize,
     /// The path of libfaketime, if their clocks are to be set.
     pub faketime: Option<&'a Path>,
-    /// `cluster.encryption` at their first start; `None` for the default.
-    pub encryption: Option<Encryption>,
     /// Whether they send the ITCH feed, if this machine has multicast.
     pub has_feed: bool,
     /// Whether they have FIX ports for order entry.
@@ -153,6 +175,10 @@ pub struct Layout<'a> {
     pub has_standby: bool,
     /// The mirrors of each node; empty for none.
     pub mirrors: &'a [MirrorFlags],
+    /// The values of `--feed`.
+    pub feed_books: &'a [String],
+    /// The user's settings for every node, as `KEY=VALUE`.
+    pub settings: &'a [String],
 }
 
 /// Starts nodes for a drill.

@@ -43,7 +43,7 @@ impl NodeStatus {
     pub(crate) fn of(response: &Value) -> Option<NodeStatus> {
         let members = response.get("members")?.as_array()?;
         let own = response.get("node")?;
-        // Older nodes do not report these counts.
+        // A node that is still starting does not report these counts.
         let count = |name: &str| response.get(name).and_then(Value::as_u64).unwrap_or(0);
         let is_linked = |it: &&Value| it["node"] == *own || it["link"] == "up";
         let voters = members.iter().filter(|it| it["isVoter"] == true).filter(is_linked).count();
@@ -119,11 +119,6 @@ impl ClusterClient {
     pub(crate) fn log_time_ms(&self, number: usize) -> Result<u64> {
         let stamp = self.admin(number, "GET", "state", &Value::Null)?["stamp"].as_u64();
         stamp.with_context(|| format!("node {number} reports no log time"))
-    }
-
-    /// The version of the rules in force on a node. `None` if the node is older than version 7.
-    pub(crate) fn rules_version(&self, number: usize) -> Result<Option<u64>> {
-        Ok(self.admin(number, "GET", "state", &Value::Null)?["rulesVersion"].as_u64())
     }
 
     /// The election term of a node that is up. A single node has none.

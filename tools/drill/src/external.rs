@@ -34,10 +34,11 @@ use load::fix_client::FixAddress;
 use sdk::{Credentials, Rest};
 use toml::{Table, Value};
 
-use crate::cluster::{DrillCluster, Feed, FixPorts, InterruptCheck, NodeAction};
+use crate::cluster::{
+    DrillCluster, Feed, FixPorts, InterruptCheck, ManagedCluster, NodeAction, wait_until,
+};
 use crate::cluster_client::{ClusterClient, NodeStatus};
 use crate::fault::Fault;
-use crate::links::Links;
 use crate::setup::Venue;
 
 const FILE_BYTES_MAX: u64 = 64 << 20;
@@ -46,7 +47,6 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 const TIMEOUT: Duration = Duration::from_secs(120);
 /// A fault must show within this time, which allows for a long election timeout.
 const EFFECT_TIMEOUT: Duration = Duration::from_secs(10);
-const EFFECT_INTERVAL: Duration = Duration::from_millis(10);
 /// A copy has the commands whose events are in the files, and a node writes those a moment later.
 const COPY_DELAY: Duration = Duration::from_secs(1);
 /// The keys of a node besides its address: `logs`, and a command for each action on it.
@@ -60,7 +60,6 @@ pub(super) struct ExternalCluster {
     /// The commands of each node, by name.
     commands: Vec<Table>,
     venue: Venue,
-    assets: Vec<String>,
     /// The API keys that were created for this drill.
     keys: Vec<String>,
     /// The folder to which the logs of all nodes are copied.
@@ -78,7 +77,9 @@ const fn needed(fault: Fault) -> Option<&'static [&'static str]> {
         Fault::WipedDisk => &["kill", "wipe", "start"],
         Fault::Transfer => &[],
         Fault::RollingRestart => &["stop", "start"],
-        Fault::OneWay | Fault::Delay | Fault::Clock | Fault::Encryption => return None,
+        Fault::OneWay | Fault::Delay | Fault::Clock | Fault::Encryption | Fault::Power => {
+            return None;
+        }
     })
 }
 
@@ -113,7 +114,6 @@ impl ExternalCluster {
         let (first, ws) = (client.http.first(), ws.first());
         let (first, ws) = first.zip(ws).context("there is no [[node]]")?;
         let venue = Venue::new(first, ws, &client.token);
-        let (assets, keys, folder) = (Vec::new(), Vec::new(), folder.to_owned());
         let feed = all.get("itch").map(feed_addresses).transpose().context("[itch]")?;
         let fix = fix_ports(all, &commands)?;
         let contract = all.contains_key("contract").then(|| text(all, "contract")).transpose()?;
@@ -124,9 +124,8 @@ impl ExternalCluster {
             contract,
             commands,
             venue,
-            assets,
-            keys,
-            folder,
+            keys: Vec::new(),
+            folder: folder.to_owned(),
             feed,
             fix,
         })
@@ -137,7 +136,9 @@ impl ExternalCluster {
         for fault in faults {
             let title = fault.title();
             let needed = needed(*fault);
-            let needed = needed.with_context(|| format!("{title}: only on nodes of the drill"))?;
+            let needed = needed.with_context(|| {
+                format!("{title}: only on nodes of the drill; leave out this fault, or --cluster")
+            })?;
             for (node, number) in self.commands.iter().zip(1..) {
                 for name in needed {
                     text(node, name).with_context(|| format!("{title}: node {number}"))?;
@@ -176,15 +177,7 @@ impl ExternalCluster {
             }
             _ => true,
         };
-        let deadline = Instant::now() + EFFECT_TIMEOUT;
-        while !has_effect() {
-            interrupt_check()?;
-            if Instant::now() > deadline {
-                return Ok(false);
-            }
-            thread::sleep(EFFECT_INTERVAL);
-        }
-        Ok(true)
+        wait_until(EFFECT_TIMEOUT, interrupt_check, || Ok(has_effect()))
     }
 
     /// Runs one of a node's commands in the shell, in a folder of this drill.
@@ -267,10 +260,8 @@ impl DrillCluster for ExternalCluster {
     }
 
     fn credentials(&mut self, count: usize) -> Result<Vec<Credentials>> {
-        if self.assets.is_empty() {
-            self.assets = self.venue.symbols(&self.symbols)?.1;
-        }
-        let account = |trader: usize| self.venue.account(&format!("drill-{trader}"), &self.assets);
+        let (_, assets) = self.venue.symbols(&self.symbols)?;
+        let account = |trader: usize| self.venue.account(&format!("drill-{trader}"), &assets);
         let credentials = (0..count).map(account).collect::<Result<Vec<_>>>()?;
         self.keys = credentials.iter().map(|it| it.key.clone()).collect();
         Ok(credentials)
@@ -290,10 +281,6 @@ impl DrillCluster for ExternalCluster {
         self.contract.clone().ok_or_else(|| reason.to_owned())
     }
 
-    fn acts_immediately(&self) -> bool {
-        false
-    }
-
     fn feed(&self) -> Feed {
         let reason = "the cluster's file names no feed: add an [itch] section to it";
         self.feed.clone().ok_or_else(|| reason.to_owned())
@@ -303,7 +290,7 @@ impl DrillCluster for ExternalCluster {
         self.fix.clone()
     }
 
-    fn links(&self) -> Option<&Links> {
+    fn managed(&mut self) -> Option<&mut dyn ManagedCluster> {
         None
     }
 
@@ -322,14 +309,8 @@ impl DrillCluster for ExternalCluster {
             NodeAction::SetLinks(..) => "cut",
             NodeAction::HealLinks => "mend",
             NodeAction::Wipe => "wipe",
-            NodeAction::SetClock(_) => bail!("a clock can be set only on the drill's own nodes"),
-            NodeAction::SetEncryption(_) => {
-                bail!("encryption can be switched only on the drill's own nodes")
-            }
-            NodeAction::Reboot => bail!("only the drill's own nodes can be rebooted"),
-            NodeAction::Rejoin { .. } => {
-                bail!("only the drill's own nodes can rejoin as a standby")
-            }
+            // `check` has rejected the faults that need the others.
+            _ => bail!("{action:?} is possible only on the drill's own nodes"),
         };
         let before = self.client.status(node);
         self.run(node, name, &self.folder)?;
@@ -389,6 +370,7 @@ mod tests {
         rejected(&format!("{head}{node}kil = \"x\""), &[], "node 1: unknown key `kil`");
         rejected(&format!("{head}{node}"), &[Fault::Kill], "node 1: there is no text `kill`");
         rejected(&format!("{head}{node}"), &[Fault::Delay], "only on nodes of the drill");
+        rejected(&format!("{head}{node}"), &[Fault::Power], "only on nodes of the drill");
         let complete = format!("{head}{node}kill = \"false\"\nstart = \"true\"");
         rejected(&complete, &[Fault::WipedDisk], "node 1: there is no text `wipe`");
         let cluster = ExternalCluster::of(&complete.parse().unwrap(), Path::new(".")).unwrap();

@@ -1,7 +1,7 @@
 //! The failover drill: runs nodes and traders, and injects one fault after another.
 
 use std::thread;
-use std::time::{Duration, Instant, UNIX_EPOCH};
+use std::time::{Duration, UNIX_EPOCH};
 
 use anyhow::{Context, Result, ensure};
 use cli_support::Signals;
@@ -9,8 +9,9 @@ use load::failover::FailoverOptions;
 use replication::Encryption;
 
 use crate::check::{Finding, check};
-use crate::cluster::{DrillCluster, Layout, StartNodes};
+use crate::cluster::{DrillCluster, Layout, StartNodes, wait_until};
 use crate::cluster_client::ClusterClient;
+use crate::conditions::Conditions;
 use crate::encryption::{Switch, check_traffic};
 use crate::external::ExternalCluster;
 use crate::fault::{Fault, FaultPlan};
@@ -23,13 +24,14 @@ use crate::links::Traffic;
 use crate::mirror_check::MirrorCheck;
 use crate::options::Failover;
 use crate::outages::Outages;
+use crate::power;
+use crate::recovery::RecoveryTargets;
 use crate::requests::Requests;
 use crate::roles::{Changes, RolePoller};
 use crate::scratch::Scratch;
 use crate::traders::{self, Load, Traders};
 use crate::verdict::Check;
 
-const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// The time of undisturbed trading before each fault.
 const CALM: Duration = Duration::from_millis(400);
 /// On a busy machine that time is extended until its orders have been accepted, or this many of them.
@@ -47,6 +49,8 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 const BACKLOG_TIMEOUT: Duration = Duration::from_secs(5);
 /// The ITCH feeds of the drill's own nodes take a fifth of the CPU, which a higher load needs.
 const FEED_RATE_PER_CORE_MAX: usize = 10_000;
+/// The reason why the clients of the other checks stay away from a drill that may lose orders.
+const NEEDS_EVERY_ORDER: &str = "with the fault `power`, it needs durability sync";
 
 /// One fault, from its start until full recovery. Times are microseconds since the start of the drill.
 #[derive(Debug, Clone)]
@@ -82,6 +86,8 @@ pub(super) struct Outcome {
     /// Commands that are in all logs.
     pub(super) commands: u64,
     pub(super) checks: Vec<Check>,
+    pub(super) conditions: Conditions,
+    pub(super) targets: RecoveryTargets,
 }
 
 pub(super) struct FailoverDrill<'a> {
@@ -94,6 +100,7 @@ pub(super) struct FailoverDrill<'a> {
     cluster: Box<dyn DrillCluster>,
     mirror: MirrorCheck,
     client: ClusterClient,
+    conditions: Conditions,
     /// The first part of all client order ids.
     drill: String,
     /// No command up to this one is of the drill.
@@ -116,7 +123,20 @@ impl<'a> FailoverDrill<'a> {
     ) -> Result<FailoverDrill<'a>> {
         let scratch = Scratch::new()?;
         let check = &mut interrupt_check(signals);
-        let mut mirror = MirrorCheck::start(if args.cluster.is_some() { 0 } else { args.nodes })?;
+        let mut mirror = if args.cluster.is_some() {
+            MirrorCheck::left_out("only the drill's own nodes follow its mock venue")
+        } else if args.nodes == 1 && chosen.faults.contains(&Fault::Power) {
+            // Its ids would skip ahead after the fault, which ends the session of ITCH.
+            MirrorCheck::left_out(
+                "a single node does not sync mirrored prices, so `power` may lose them",
+            )
+        } else if chosen.faults.contains(&Fault::Power)
+            && args.set.iter().any(|it| it == "log.durability=memory")
+        {
+            MirrorCheck::left_out("`power` takes a log in memory, and the mirror's trades with it")
+        } else {
+            MirrorCheck::start(args.nodes)?
+        };
         let cores = thread::available_parallelism().map_or(1, usize::from);
         let has_feed =
             args.cluster.is_some() || args.load as usize <= cores * FEED_RATE_PER_CORE_MAX;
@@ -128,17 +148,16 @@ impl<'a> FailoverDrill<'a> {
             }
             None => {
                 let layout = scratch.layout(usize::from(args.nodes), chosen.faketime.as_deref());
-                let encryption = args.encrypt.then_some(Encryption::Required);
                 let mirrors = &mirror.flags();
                 let symbols = traders::symbols_for(args.load);
                 start(
                     Layout {
                         stocks: args.stocks,
                         symbols,
-                        encryption,
                         has_feed,
                         has_fix: true,
                         mirrors,
+                        settings: &args.set,
                         ..layout
                     },
                     check,
@@ -149,7 +168,11 @@ impl<'a> FailoverDrill<'a> {
         client.wait_for_all(&mut *check)?;
         mirror.wait_until_following(&client, check)?;
         let earlier_commands = client.status(1).context("node 1 does not respond")?.applied;
-        let feed = if has_feed {
+        let conditions = Conditions { busy_loops: args.busy, ..Conditions::of(&mut *cluster)? };
+        let may_lose_orders = chosen.faults.contains(&Fault::Power) && !conditions.is_synced();
+        let feed = if may_lose_orders {
+            Err(NEEDS_EVERY_ORDER.to_owned())
+        } else if has_feed {
             cluster.feed()
         } else {
             Err(format!("it needs too much CPU above --load {}", cores * FEED_RATE_PER_CORE_MAX))
@@ -158,7 +181,11 @@ impl<'a> FailoverDrill<'a> {
         let symbol = symbols.first().context("no symbol")?;
         let drill = format!("drill{:x}", UNIX_EPOCH.elapsed().unwrap_or_default().as_secs());
         // The checks of the feed and of FIX each have an account of their own.
-        let fix_ports = fix_check::ports(&*cluster)?;
+        let fix_ports = if may_lose_orders {
+            Err(NEEDS_EVERY_ORDER.to_owned())
+        } else {
+            fix_check::ports(&*cluster)
+        };
         let others = usize::from(feed.is_ok()) + usize::from(fix_ports.is_ok());
         let mut credentials = cluster.credentials(traders::count(client.count()) + others)?;
         let feed = match feed {
@@ -175,7 +202,11 @@ impl<'a> FailoverDrill<'a> {
             }
             Err(reason) => FixCheck::LeftOut(reason),
         };
-        let futures = FuturesCheck::start(&*cluster, &drill)?;
+        let futures = if may_lose_orders {
+            FuturesCheck::LeftOut(NEEDS_EVERY_ORDER.to_owned())
+        } else {
+            FuturesCheck::start(&*cluster, &drill)?
+        };
         let traders = Traders::start(FailoverOptions {
             nodes: client.ws(),
             credentials,
@@ -184,7 +215,7 @@ impl<'a> FailoverDrill<'a> {
             name: drill.clone(),
         })?;
         traders.allow_pause(true);
-        let role_poller = RolePoller::start(&client, traders.epoch);
+        let role_poller = RolePoller::start(&client, traders.epoch)?;
         let calm_orders = ((CALM * args.load).as_secs() as usize).min(CALM_ORDERS_MAX);
         let mut stage = FailoverDrill {
             traders,
@@ -195,6 +226,7 @@ impl<'a> FailoverDrill<'a> {
             cluster,
             mirror,
             client,
+            conditions,
             drill,
             earlier_commands,
             calm_orders,
@@ -215,6 +247,11 @@ impl<'a> FailoverDrill<'a> {
         self.traders.now_us()
     }
 
+    /// Whether an action takes effect at the moment when it is requested. A user's command may take any time.
+    fn acts_immediately(&mut self) -> bool {
+        self.cluster.managed().is_some()
+    }
+
     /// Injects a fault, heals it, and waits for full recovery.
     pub(super) fn run(&mut self, fault: Fault) -> Result<&Run> {
         let leader = self.client.wait_for_all(interrupt_check(self.signals))?;
@@ -227,10 +264,20 @@ impl<'a> FailoverDrill<'a> {
         // The fault must meet the load, also on an overloaded machine.
         self.traders.allow_pause(false);
         self.trade_undisturbed()?;
-        let hurried_us =
-            if self.cluster.acts_immediately() { HURRY_US } else { UNTIL_IT_IS_OVER_US };
+        let hurried_us = if self.acts_immediately() { HURRY_US } else { UNTIL_IT_IS_OVER_US };
         self.traders.probe_until(self.now_us() + hurried_us);
         thread::sleep(HURRY_BEFORE);
+        if fault == Fault::Power
+            && let Some(nodes) = self.cluster.managed()
+        {
+            let send_orders = || self.traders.send_burst(victim);
+            power::wait_for_unsynced_commands(
+                nodes,
+                self.conditions.is_synced(),
+                send_orders,
+                &mut interrupt_check(self.signals),
+            )?;
+        }
         self.traders.send_burst(victim);
         let signal_us = self.now_us();
         self.traders.allow_pause(true);
@@ -276,40 +323,26 @@ impl<'a> FailoverDrill<'a> {
     }
 
     fn trade_undisturbed(&mut self) -> Result<()> {
-        let (began, began_us) = (Instant::now(), self.now_us());
+        let began_us = self.now_us();
         thread::sleep(CALM);
-        loop {
-            interrupt_check(self.signals)()?;
-            let accepted = self.traders.requests()?.accepted_after(began_us).count();
-            // Nodes that accept no orders are reported by the steps that follow.
-            if accepted >= self.calm_orders || began.elapsed() > TIMEOUT {
-                return Ok(());
-            }
-            thread::sleep(POLL_INTERVAL);
-        }
+        interrupt_check(self.signals)()?;
+        // Nodes that accept no orders are reported by the steps that follow.
+        wait_until(TIMEOUT - CALM, interrupt_check(self.signals), || {
+            Ok(self.traders.requests()?.accepted_after(began_us).count() >= self.calm_orders)
+        })?;
+        Ok(())
     }
 
     fn wait_until_ready(&self, node: usize) -> Result<()> {
-        let began = Instant::now();
-        while !self.client.is_ready(node) {
-            interrupt_check(self.signals)()?;
-            ensure!(began.elapsed() < TIMEOUT, "node {node} serves, but its /readyz fails");
-            thread::sleep(POLL_INTERVAL);
-        }
+        let is_ready = || Ok(self.client.is_ready(node));
+        let is_ready = wait_until(TIMEOUT, interrupt_check(self.signals), is_ready)?;
+        ensure!(is_ready, "node {node} serves, but its /readyz fails");
         Ok(())
     }
 
     /// Returns false if the traders stay behind their schedule.
     fn wait_for_backlog(&mut self) -> Result<bool> {
-        let began = Instant::now();
-        while !self.traders.is_on_schedule()? {
-            interrupt_check(self.signals)()?;
-            if began.elapsed() > BACKLOG_TIMEOUT {
-                return Ok(false);
-            }
-            thread::sleep(POLL_INTERVAL);
-        }
-        Ok(true)
+        wait_until(BACKLOG_TIMEOUT, interrupt_check(self.signals), || self.traders.is_on_schedule())
     }
 
     fn injector(&mut self) -> FaultInjector<'_> {
@@ -329,11 +362,11 @@ impl<'a> FailoverDrill<'a> {
     /// Searches the links for client order ids, for a time in which each node accepts an order.
     fn search_links(&mut self) -> Result<Traffic> {
         const NO_LINKS: &str = "only the links of the drill's own nodes can be searched";
-        self.cluster.links().context(NO_LINKS)?.begin_search(&self.drill);
+        self.cluster.managed().context(NO_LINKS)?.links().begin_search(&self.drill);
         let began_us = self.now_us();
         thread::sleep(CALM);
         self.wait_for_responses(began_us)?;
-        Ok(self.cluster.links().context(NO_LINKS)?.end_search())
+        Ok(self.cluster.managed().context(NO_LINKS)?.links().end_search())
     }
 
     /// Log time never runs backwards, so a clock that has moved it ahead still shows.
@@ -343,12 +376,13 @@ impl<'a> FailoverDrill<'a> {
     }
 
     /// The time from the fault to the first new response of a node other than `victim`. If the fault's exact
-    /// start is unknown, this is the longest time without such a response. If all nodes restart, it is the longest
+    /// start is unknown, this is the longest time without such a response. If it hits all nodes, it is the longest
     /// outage.
     fn failover_time_us(&mut self, fault: Fault, signal_us: u64, victim: usize) -> Result<u64> {
         let counts_all = self.count() == 1;
+        let acts_immediately = self.acts_immediately();
         let requests = self.traders.requests()?;
-        if fault.restarts_all() {
+        if fault.hits_all() {
             let outages = Outages::of(requests.sent_in(signal_us..u64::MAX), &requests);
             return Ok(outages.downtime(signal_us..u64::MAX).longest_us);
         }
@@ -357,29 +391,26 @@ impl<'a> FailoverDrill<'a> {
         let mut ends: Vec<u64> = of_others.map(|it| it.ended_us).collect();
         ends.sort_unstable();
         let first = ends.first().context("no order got a response")?.saturating_sub(signal_us);
-        match self.cluster.acts_immediately() {
-            true => Ok(first),
-            false => Ok(ends.windows(2).map(|pair| pair[1] - pair[0]).fold(first, u64::max)),
+        if acts_immediately {
+            return Ok(first);
         }
+        Ok(ends.windows(2).map(|pair| pair[1] - pair[0]).fold(first, u64::max))
     }
 
     /// Waits until each node has responded to an order that was sent after `after_us`.
     fn wait_for_responses(&mut self, after_us: u64) -> Result<()> {
-        let (began, count) = (Instant::now(), self.count());
-        loop {
+        let count = self.count();
+        let mut back = 0;
+        wait_until(TIMEOUT, interrupt_check(self.signals), || {
             let requests = self.traders.requests()?;
             let is_back = |node: &usize| {
                 requests.accepted_after(after_us).any(|request| usize::from(request.node) == *node)
             };
-            let back = (1..=count).filter(is_back).count();
-            drop(requests);
-            if back == count {
-                return Ok(());
-            }
-            interrupt_check(self.signals)()?;
-            ensure!(began.elapsed() < TIMEOUT, "only {back} of {count} nodes take orders");
-            thread::sleep(POLL_INTERVAL);
-        }
+            back = (1..=count).filter(is_back).count();
+            Ok(back == count)
+        })?;
+        ensure!(back == count, "only {back} of {count} nodes take orders");
+        Ok(())
     }
 
     /// Keeps the folder for debugging, and adds its path to the error.
@@ -389,50 +420,47 @@ impl<'a> FailoverDrill<'a> {
     }
 
     /// Stops everything, and compares the traders' responses with the logs.
-    pub(super) fn end(self) -> Result<(Outcome, Scratch)> {
-        let FailoverDrill {
-            traders,
-            role_poller,
-            feed,
-            fix,
-            futures,
-            mut cluster,
-            mirror,
-            client,
-            drill,
-            earlier_commands,
-            runs,
-            switches,
-            scratch,
-            ..
-        } = self;
+    pub(super) fn end(mut self, targets: RecoveryTargets) -> Result<(Outcome, Scratch)> {
+        let client = &self.client;
         // The last run's timeline would otherwise end in what looks like an outage.
         thread::sleep(CALM);
-        let (requests, load) = traders.finish()?;
+        let (requests, load) = self.traders.finish()?;
         // After an interruption a node may still be starting.
         client.wait_for_all(|| Ok(()))?;
-        let fix = fix.finish()?;
-        let futures = futures.finish()?;
-        let roles = role_poller.stop();
-        let feed = feed.finish(runs.iter().map(|run| run.elections).sum())?;
+        let fix = self.fix.finish()?;
+        let futures = self.futures.finish()?;
+        let roles = self.role_poller.stop();
+        let feed = self.feed.finish(self.runs.iter().map(|run| run.elections).sum())?;
         let nodes = 1..=client.count();
         let applied = nodes.clone().filter_map(|it| Some(client.status(it)?.applied));
         let newest = applied.max().context("no node responds")?;
         let has_all = |node| client.status(node).is_some_and(|it| it.applied >= newest);
-        let deadline = Instant::now() + TIMEOUT;
-        while !nodes.clone().all(has_all) {
-            ensure!(Instant::now() < deadline, "not all nodes have the complete log");
-            thread::sleep(POLL_INTERVAL);
-        }
-        let evidence = Evidence::read(&cluster.folders()?, &drill, earlier_commands)?;
+        let is_complete = wait_until(TIMEOUT, || Ok(()), || Ok(nodes.clone().all(has_all)))?;
+        ensure!(is_complete, "not all nodes have the complete log");
+        let evidence =
+            Evidence::read(&self.cluster.folders()?, &self.drill, self.earlier_commands)?;
         let findings = check(&requests, &evidence.ledgers);
         let logs = evidence.complete_logs();
         let fix = fix.check(&Vec::from_iter(logs.iter().map(|log| &log.fix_reports)));
         let futures = futures.check(&Vec::from_iter(logs.iter().map(|log| &log.futures)));
-        let mirror = mirror.check(logs.first().map(|log| &log.mirror));
+        let mirror = self.mirror.check(logs.first().map(|log| &log.mirror));
         let Evidence { damages, commands, .. } = evidence;
         let checks =
-            check_traffic(&switches).into_iter().chain([feed, fix, futures, mirror]).collect();
-        Ok((Outcome { runs, requests, load, roles, findings, damages, commands, checks }, scratch))
+            check_traffic(&self.switches).into_iter().chain([feed, fix, futures, mirror]).collect();
+        Ok((
+            Outcome {
+                runs: self.runs,
+                requests,
+                load,
+                roles,
+                findings,
+                damages,
+                commands,
+                checks,
+                conditions: self.conditions,
+                targets,
+            },
+            self.scratch,
+        ))
     }
 }

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use anyhow::{Result, bail};
+use anyhow::{Result, ensure};
 use clap::ValueEnum;
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 
@@ -32,6 +32,8 @@ pub enum Fault {
     Clock,
     /// Switch encryption between the nodes on, by restarting one node at a time
     Encryption,
+    /// Kill all nodes at once, and discard their shared memory and what is not on disk; requires Linux 6.5
+    Power,
 }
 
 /// One value of `--fault`: a single fault, or all.
@@ -41,6 +43,11 @@ pub struct Faults(Option<Fault>);
 impl Faults {
     pub(super) fn contain(self, fault: Fault) -> bool {
         self.0.is_none_or(|own| own == fault)
+    }
+
+    /// Whether it is this fault, and not `all`.
+    pub(super) fn names(self, fault: Fault) -> bool {
+        self.0 == Some(fault)
     }
 
     /// The parser for the command line.
@@ -63,7 +70,7 @@ impl Fault {
     /// The smallest cluster that can recover from it.
     const fn nodes_min(self) -> usize {
         match self {
-            Fault::Kill | Fault::Pause => 1,
+            Fault::Kill | Fault::Pause | Fault::Power => 1,
             // The other nodes must be a majority by themselves.
             Fault::WipedDisk | Fault::Clock | Fault::Encryption => 3,
             _ => 2,
@@ -85,6 +92,7 @@ impl Fault {
             Fault::WipedDisk => "disk wiped",
             Fault::Clock => "wrong clock",
             Fault::Encryption => "encryption turned on",
+            Fault::Power => "power failure",
         }
     }
 
@@ -101,12 +109,17 @@ impl Fault {
     }
 
     pub(super) const fn kills(self) -> bool {
-        matches!(self, Fault::Kill | Fault::Follower | Fault::WipedDisk)
+        matches!(self, Fault::Kill | Fault::Follower | Fault::WipedDisk | Fault::Power)
     }
 
     /// Whether every node is restarted in turn.
     pub(super) const fn restarts_all(self) -> bool {
         matches!(self, Fault::RollingRestart | Fault::Encryption)
+    }
+
+    /// Whether it affects every node, and not one victim.
+    pub(super) const fn hits_all(self) -> bool {
+        self.restarts_all() || matches!(self, Fault::Power)
     }
 
     /// Whether the process keeps running during the fault.
@@ -129,36 +142,45 @@ pub(crate) struct FaultPlan {
     pub(crate) faults: Vec<Fault>,
     /// The path of libfaketime, if a fault needs it.
     pub(crate) faketime: Option<PathBuf>,
-    /// One sentence for each fault that `all` could not include.
+    /// One sentence for each fault that is not possible.
     pub(crate) left_out: Vec<String>,
+    /// One of those was requested by name, so the drill cannot pass.
+    pub(crate) lacks_named_fault: bool,
 }
 
-/// Selects the faults. `faketime` is the library, or the reason why there is none. Fails if a fault that was
-/// requested by name is impossible.
+/// Selects the faults. `faketime` is the library, or the reason why there is none. `check_power` fails if this machine
+/// cannot cut the power, and then the other faults still run. Any other fault that is named must be possible.
 pub(crate) fn choose(
     requested: &[Faults],
     nodes: usize,
     faketime: Result<PathBuf>,
+    check_power: impl Fn() -> Result<()>,
 ) -> Result<FaultPlan> {
     let mut plan = FaultPlan::default();
     for &fault in Fault::value_variants() {
-        let obstacle = match &faketime {
+        if !requested.iter().any(|faults| faults.contain(fault)) {
+            continue;
+        }
+        let obstacle = match fault {
             _ if nodes < fault.nodes_min() => {
                 Some(format!("it needs at least {} nodes: raise --nodes", fault.nodes_min()))
             }
-            Err(error) if fault == Fault::Clock => Some(format!("{error:#}")),
+            Fault::Clock => faketime.as_ref().err().map(|error| format!("{error:#}")),
+            Fault::Power => check_power().err().map(|error| format!("{error:#}")),
             _ => None,
         };
-        let name = fault.to_possible_value().map(|it| it.get_name().to_owned()).unwrap_or_default();
-        match obstacle {
-            _ if !requested.iter().any(|it| it.contain(fault)) => {}
-            None => plan.faults.push(fault),
-            Some(why) if requested.iter().any(|it| it.0 == Some(fault)) => {
-                bail!("--fault {name} is not possible: {why}")
-            }
-            Some(why) => plan.left_out.push(format!("the fault `{name}` is left out: {why}")),
-        }
+        let Some(why) = obstacle else {
+            plan.faults.push(fault);
+            continue;
+        };
+        let name =
+            fault.to_possible_value().map(|value| value.get_name().to_owned()).unwrap_or_default();
+        let is_named = requested.iter().any(|faults| faults.names(fault));
+        ensure!(!is_named || fault == Fault::Power, "--fault {name} is not possible: {why}");
+        plan.lacks_named_fault |= is_named;
+        plan.left_out.push(format!("the fault `{name}` is left out: {why}"));
     }
+    ensure!(!plan.faults.is_empty(), "nothing to test, because {}", plan.left_out.join("; "));
     plan.faketime = faketime.ok().filter(|_| plan.faults.contains(&Fault::Clock));
     Ok(plan)
 }
@@ -168,18 +190,38 @@ mod tests {
     use super::*;
     use anyhow::anyhow;
 
+    const ALL: Faults = Faults(None);
+
+    fn found() -> Result<PathBuf> {
+        Ok(PathBuf::from("library"))
+    }
+
     #[test]
     fn an_impossible_fault_is_an_error_if_named_and_reported_as_left_out_of_all() {
-        let (all, clock) = (Faults(None), Faults(Some(Fault::Clock)));
-        let (missing, found) = (|| Err(anyhow!("install it")), || Ok(PathBuf::from("library")));
-        let error = choose(&[all, clock], 3, missing()).unwrap_err().to_string();
+        let choose =
+            |faults: &[Faults], nodes, faketime| choose(faults, nodes, faketime, || Ok(()));
+        let clock = Faults(Some(Fault::Clock));
+        let missing = || Err(anyhow!("install it"));
+        let error = choose(&[ALL, clock], 3, missing()).unwrap_err().to_string();
         assert_eq!(error, "--fault clock is not possible: install it");
-        let plan = choose(&[all], 3, missing()).unwrap();
+        let plan = choose(&[ALL], 3, missing()).unwrap();
         assert_eq!(plan.left_out, ["the fault `clock` is left out: install it"]);
         assert_eq!(plan.faults.len(), Fault::value_variants().len() - 1);
-        assert_eq!(choose(&[all], 1, found()).unwrap().faults, [Fault::Kill, Fault::Pause]);
+        let of_one_node = [Fault::Kill, Fault::Pause, Fault::Power];
+        assert_eq!(choose(&[ALL], 1, found()).unwrap().faults, of_one_node);
         assert!(choose(&[Faults(Some(Fault::WipedDisk))], 2, found()).is_err());
         assert!(choose(&[clock], 3, found()).unwrap().faketime.is_some());
         assert!(choose(&[Faults(Some(Fault::Kill))], 3, found()).unwrap().faketime.is_none());
+    }
+
+    #[test]
+    fn a_power_failure_that_the_machine_cannot_simulate_is_left_out() {
+        let choose = |faults: &[Faults]| choose(faults, 3, found(), || Err(anyhow!("old kernel")));
+        let power = Faults(Some(Fault::Power));
+        let plan = choose(&[Faults(Some(Fault::Kill)), power]).unwrap();
+        assert_eq!(plan.faults, [Fault::Kill]);
+        assert_eq!(plan.left_out, ["the fault `power` is left out: old kernel"]);
+        assert!(plan.lacks_named_fault && !choose(&[ALL]).unwrap().lacks_named_fault);
+        assert!(choose(&[power]).unwrap_err().to_string().starts_with("nothing to test"));
     }
 }

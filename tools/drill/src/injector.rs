@@ -4,7 +4,7 @@ use std::sync::atomic::Ordering;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use anyhow::{Result, ensure};
+use anyhow::{Context, Result, ensure};
 use cli_support::Signals;
 use replication::Encryption;
 
@@ -12,6 +12,7 @@ use crate::cluster::{DrillCluster, NodeAction};
 use crate::encryption::check_statuses;
 use crate::fault::Fault;
 use crate::links::Rule;
+use crate::power;
 
 /// The duration of the faults that do not end by themselves.
 const FAULT_TIME: Duration = Duration::from_secs(1);
@@ -78,6 +79,11 @@ impl FaultInjector<'_> {
             Fault::Encryption => {
                 self.switch_encryption(Encryption::Off)?;
                 self.switch_encryption(Encryption::Required)
+            }
+            Fault::Power => {
+                let nodes =
+                    self.cluster.managed().context("only the drill's own nodes lose power")?;
+                power::cut(nodes, &mut interrupt_check(self.signals))
             }
         }
     }

@@ -12,7 +12,7 @@ use store::ReadFrom;
 use store::segment::LogKind;
 
 use crate::fix_check::LoggedReports;
-use crate::futures_check::FuturesLog;
+use crate::futures_check::log::FuturesLog;
 use crate::mirror_check::MirrorLog;
 use crate::requests::number_of;
 

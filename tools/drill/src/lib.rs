@@ -17,6 +17,7 @@ mod check;
 mod clock;
 mod cluster;
 mod cluster_client;
+mod conditions;
 mod encryption;
 mod external;
 mod failover;
@@ -32,6 +33,8 @@ mod mirror_check;
 mod options;
 mod outages;
 mod overload;
+mod power;
+mod recovery;
 mod report;
 mod requests;
 mod roles;
@@ -42,13 +45,15 @@ mod tap;
 mod traders;
 mod unknown_orders;
 mod verdict;
+mod worker;
 
 use std::io::Write;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use anyhow::{Result, anyhow};
 use cli_support::Signals;
+use cli_support::report_file::ReportFile;
+use cli_support::text::count;
 
 pub use bot::bot;
 pub use clock::FakeClock;
@@ -59,6 +64,7 @@ pub use cluster_client::{ClusterClient, NodeStatus};
 pub use fault::{Fault, Faults};
 pub use links::{Links, Rule};
 pub use options::{Connect, DrillBot, DrillStandby, Failover, MirrorFlags};
+pub use recovery::RecoveryTargets;
 pub use setup::Venue;
 pub use standby::standby;
 pub use traders::count as traders_on;
@@ -66,28 +72,34 @@ pub use traders::count as traders_on;
 use failover::FailoverDrill;
 use fault::choose;
 use report::{Report, milliseconds};
+use worker::Worker;
 
 /// `drill failover`; `start` makes nodes of its own. Returns false if it was interrupted, a guarantee
 /// was violated, or a target that counts was missed.
 #[allow(clippy::print_stderr, reason = "progress, not a log line")]
 pub fn failover(
     args: &Failover,
+    targets: RecoveryTargets,
     start: StartNodes<'_>,
     signals: &Signals,
     out: &mut dyn Write,
 ) -> Result<bool> {
+    args.report.iter().try_for_each(ReportFile::check)?;
     let faketime = match args.cluster {
         Some(_) => Err(anyhow!("it works only on the drill's own nodes: leave out --cluster")),
         None => FakeClock::library(),
     };
-    let chosen = choose(&args.fault, usize::from(args.nodes), faketime)?;
+    // A cluster's file has no command for this fault, so its own check rejects it.
+    let check_power = || if args.cluster.is_some() { Ok(()) } else { power::check_possible() };
+    let chosen = choose(&args.fault, usize::from(args.nodes), faketime, check_power)?;
     chosen.left_out.iter().for_each(|line| eprintln!("drill: {line}"));
     match &args.cluster {
         Some(file) => eprintln!("drill: on the nodes of {}", file.display()),
-        None => eprintln!("drill: {} nodes start", args.nodes),
+        None => eprintln!("drill: starting {}", count(args.nodes.into(), "node")),
     }
     let mut drill = FailoverDrill::start(args, &chosen, start, signals)?;
-    let burning = CpuLoad::start(args.busy)?;
+    let burning = (0..args.busy).map(|_| Worker::spawn("busy", |stop| busy_loop(&stop)));
+    let burning: Vec<_> = burning.collect::<Result<_, _>>()?;
     'runs: for &fault in &chosen.faults {
         for number in 1..=args.runs {
             let run = match drill.run(fault) {
@@ -102,42 +114,30 @@ pub fn failover(
     }
     drop(burning);
     eprintln!("drill: comparing the logs with the traders' responses");
-    let (outcome, mut scratch) = drill.end()?;
+    let (outcome, mut scratch) = drill.end(targets)?;
     let is_interrupted = outcome.runs.len() < chosen.faults.len() * args.runs as usize;
-    let mut report = Report { is_interrupted, ..Report::of(&outcome, args.busy > 0) };
+    let mut report = Report {
+        is_interrupted,
+        lacks_named_fault: chosen.lacks_named_fault,
+        ..Report::of(&outcome, args.busy > 0)
+    };
     report.left_out.extend(chosen.left_out);
-    scratch.is_kept = !report.has_kept_guarantees();
-    write!(out, "{}", report::table(&report, args.aims))?;
+    scratch.is_kept =
+        !report.has_kept_guarantees() || !report.rows.iter().all(|row| row.recovery.meets_rpo());
     if scratch.is_kept {
         outcome.requests.write_to(&scratch.path)?;
         writeln!(out, "logs and orders.csv: {}", scratch.path.display())?;
     }
+    write!(out, "{}", report::table(&report, args.aims))?;
     for file in &args.report {
         report::write(&report, file, args.aims)?;
     }
-    Ok(report.has_passed() && (!args.aims || report.missed().is_empty()))
+    Ok(report.conclusion(args.aims).is_passed())
 }
 
-/// Busy loops that compete with the nodes for the CPU.
-struct CpuLoad(Arc<AtomicBool>);
-
-impl CpuLoad {
-    fn start(count: u32) -> Result<CpuLoad> {
-        let stop = Arc::new(AtomicBool::new(false));
-        for _ in 0..count {
-            let stopped = Arc::clone(&stop);
-            std::thread::Builder::new().name("busy".to_owned()).spawn(move || {
-                while !stopped.load(Ordering::Relaxed) {
-                    std::hint::spin_loop();
-                }
-            })?;
-        }
-        Ok(CpuLoad(stop))
-    }
-}
-
-impl Drop for CpuLoad {
-    fn drop(&mut self) {
-        self.0.store(true, Ordering::Relaxed);
+/// Competes with the nodes for the CPU.
+fn busy_loop(stop: &AtomicBool) {
+    while !stop.load(Ordering::Relaxed) {
+        std::hint::spin_loop();
     }
 }

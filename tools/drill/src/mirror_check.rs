@@ -7,6 +7,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
+use cli_support::text::count;
 use mock_venue::{Api, Book, Market, MockVenue, STEP_NS, ServerOptions};
 use protocol::mirror::UpdateMirror;
 use protocol::{Event, InstrumentId, Price, Quantity, Record, Side};
@@ -29,9 +30,11 @@ const COMPARED_LEVELS: usize = 20;
 /// No feed is later than this many steps.
 const DELAY_STEPS_MAX: u64 = 20;
 
+#[derive(Default)]
 pub(super) struct MirrorCheck {
-    /// One for each node; none if the nodes are not the drill's own.
+    /// One for each node; none if the check is left out.
     venues: Vec<MockVenue>,
+    left_out: Option<&'static str>,
     first_step: u64,
     failures: Vec<String>,
 }
@@ -41,19 +44,21 @@ fn current_step() -> u64 {
 }
 
 impl MirrorCheck {
+    pub(super) fn left_out(reason: &'static str) -> MirrorCheck {
+        MirrorCheck { left_out: Some(reason), ..MirrorCheck::default() }
+    }
+
     pub(super) fn start(own_nodes: u8) -> Result<MirrorCheck> {
         let options = |node: u8| ServerOptions {
             delay: DELAY_STEP * node.into(),
             has_candles: false,
             followed: None,
+            steering: None,
         };
         let venues = (0..own_nodes).map(|node| MockVenue::start(options(node)));
         let venues = venues.collect::<Result<_, _>>().context("cannot start a mock venue")?;
-        Ok(MirrorCheck {
-            venues,
-            first_step: current_step() - DELAY_STEPS_MAX,
-            failures: Vec::new(),
-        })
+        let first_step = current_step() - DELAY_STEPS_MAX;
+        Ok(MirrorCheck { venues, first_step, ..MirrorCheck::default() })
     }
 
     /// The flags of each node.
@@ -105,9 +110,7 @@ impl MirrorCheck {
     /// Compares a node's log with the venue. The logs of the others have the same events.
     pub(super) fn check(self, log: Option<&MirrorLog>) -> Check {
         let verdict = match log {
-            _ if self.venues.is_empty() => {
-                Verdict::LeftOut("only the drill's own nodes follow its mock venue".to_owned())
-            }
+            _ if let Some(reason) = self.left_out => Verdict::LeftOut(reason.to_owned()),
             None => Verdict::LeftOut(NO_COMPLETE_LOG.to_owned()),
             Some(log) => log.verdict(self.first_step..current_step() + 1, self.failures),
         };
@@ -200,9 +203,9 @@ impl MirrorLog {
             return Verdict::Failed(failures);
         }
         Verdict::Passed(format!(
-            "{} trades of a mock venue, each once, and {} books in their order, from feeds of unequal delay",
-            self.trades.len(),
-            self.books.len()
+            "{} of a mock venue, each once, and {} in their order, from feeds of unequal delay",
+            count(self.trades.len(), "trade"),
+            count(self.books.len(), "book")
         ))
     }
 }

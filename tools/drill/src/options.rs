@@ -7,6 +7,7 @@ use bot_runner::isolation::Isolation;
 use clap::{Args, ValueEnum};
 use cli_support::open::path_parser;
 use cli_support::report_file::ReportFile;
+use user_input::duration;
 
 use crate::fault::Faults;
 
@@ -32,11 +33,11 @@ pub struct DrillBot {
     pub runs: u32,
     /// Seconds between faults
     #[arg(long, value_name = "SECONDS", default_value_t = 10)]
-    #[arg(value_parser = clap::value_parser!(u64).range(1..=3_600))]
+    #[arg(value_parser = duration::seconds(1..=3_600))]
     pub every: u64,
     /// Seconds that the bot has for its first request, and to come back after the last fault
     #[arg(long, value_name = "SECONDS", default_value_t = 60)]
-    #[arg(value_parser = clap::value_parser!(u64).range(1..=3_600))]
+    #[arg(value_parser = duration::seconds(1..=3_600))]
     pub patience: u64,
     /// Exit with status 1 also if a check is unclear
     #[arg(long)]
@@ -44,6 +45,9 @@ pub struct DrillBot {
     /// Write a report: HTML (.html), JSON (.json) or JUnit (.xml); may be repeated
     #[arg(long, value_name = "FILE")]
     pub report: Vec<ReportFile>,
+    /// Serve other venues' order books and their imbalance, as with `outcry serve --feed`; `generated` needs no network
+    #[arg(long, value_name = "BOOK,…", value_delimiter = ',')]
+    pub feed: Vec<String>,
     #[command(flatten)]
     pub mirrors: MirrorFlags,
     #[command(flatten)]
@@ -85,8 +89,8 @@ pub struct Failover {
     /// Fault to inject; may be repeated
     #[arg(long, default_value = "kill", value_parser = Faults::parser())]
     pub fault: Vec<Faults>,
-    /// Start the nodes with encrypted links
-    #[arg(long, conflicts_with = "cluster")]
+    /// Has no effect, because links are encrypted by default
+    #[arg(long, hide = true, conflicts_with = "cluster")]
     pub encrypt: bool,
     /// Version of the standard FIX session that is checked
     #[arg(long, value_name = "VERSION", default_value = "4.4", value_parser = fix_version)]
@@ -99,10 +103,13 @@ pub struct Failover {
     #[arg(long, value_name = "LOOPS", default_value_t = 0)]
     #[arg(value_parser = clap::value_parser!(u32).range(0..=64))]
     pub busy: u32,
-    /// Write a drill report: HTML (.html), JSON (.json) or JUnit (.xml); may be repeated
+    /// Override a setting of every node, as in `--set log.durability=async`; may be repeated
+    #[arg(long, value_name = "KEY=VALUE", conflicts_with = "cluster")]
+    pub set: Vec<String>,
+    /// Write a report: HTML (.html), JSON (.json) or JUnit (.xml); may be repeated
     #[arg(long, value_name = "FILE")]
     pub report: Vec<ReportFile>,
-    /// Show the targets for recovery times, and exit with 1 if one is exceeded or --load is not
+    /// Also show outcry's own targets for each fault, and exit with 1 if one is exceeded or --load is not
     /// reached
     #[arg(long)]
     pub aims: bool,
@@ -126,13 +133,16 @@ pub struct DrillStandby {
     pub nodes: u8,
     /// Delay between the two sites in each direction, in milliseconds
     #[arg(long, value_name = "MS", default_value_t = 150)]
-    #[arg(value_parser = clap::value_parser!(u64).range(0..=500))]
+    #[arg(value_parser = duration::milliseconds(0..=500))]
     pub delay: u64,
     /// Orders and cancels per second, over all clients
     #[arg(long, value_name = "RATE", default_value_t = 1_000)]
     #[arg(value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     pub load: u32,
-    /// Write a drill report: HTML (.html), JSON (.json) or JUnit (.xml); may be repeated
+    /// Override a setting at both sites, as in `--set log.durability=async`; may be repeated
+    #[arg(long, value_name = "KEY=VALUE")]
+    pub set: Vec<String>,
+    /// Write a report: HTML (.html), JSON (.json) or JUnit (.xml); may be repeated
     #[arg(long, value_name = "FILE")]
     pub report: Vec<ReportFile>,
 }

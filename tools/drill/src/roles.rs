@@ -1,13 +1,15 @@
 //! The history of each node's role, recorded by polling its status.
 
+use std::io;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::thread::{self, JoinHandle};
+use std::sync::atomic::Ordering;
+use std::thread;
 use std::time::{Duration, Instant};
 
 use parking_lot::{Mutex, MutexGuard};
 
 use crate::cluster_client::ClusterClient;
+use crate::worker::Worker;
 
 /// The interval between two status requests.
 const POLL_INTERVAL: Duration = Duration::from_millis(25);
@@ -67,20 +69,18 @@ impl RoleHistory {
 /// Polls the nodes, with one thread for each.
 pub(super) struct RolePoller {
     pub(super) history: RoleHistory,
-    threads: Vec<JoinHandle<()>>,
-    stop: Arc<AtomicBool>,
+    threads: Vec<Worker<()>>,
 }
 
 impl RolePoller {
-    pub(super) fn start(client: &ClusterClient, epoch: Instant) -> RolePoller {
+    pub(super) fn start(client: &ClusterClient, epoch: Instant) -> io::Result<RolePoller> {
         let history = RoleHistory::of(&vec![Role::Unreachable; client.count()]);
-        let (stop, mut threads) = (Arc::new(AtomicBool::new(false)), Vec::new());
+        let mut threads = Vec::new();
         for number in 1..=client.count() {
             let (client, history) = (client.clone(), history.clone());
-            let stopped = Arc::clone(&stop);
-            threads.push(thread::spawn(move || {
+            threads.push(Worker::spawn("roles", move |stop| {
                 let now_us = || epoch.elapsed().as_micros() as u64;
-                while !stopped.load(Ordering::Acquire) {
+                while !stop.load(Ordering::Acquire) {
                     let requested_us = now_us();
                     match client.status(number) {
                         Some(it) => history.note(number, now_us(), Role::of(&it.role)),
@@ -89,15 +89,15 @@ impl RolePoller {
                     }
                     thread::sleep(POLL_INTERVAL);
                 }
-            }));
+            })?);
         }
-        RolePoller { history, threads, stop }
+        Ok(RolePoller { history, threads })
     }
 
     /// Stops polling, and returns the role changes by node.
     pub(super) fn stop(self) -> Vec<Changes> {
-        self.stop.store(true, Ordering::Release);
-        self.threads.into_iter().for_each(|thread| drop(thread.join()));
+        self.threads.iter().for_each(Worker::stop);
+        self.threads.into_iter().for_each(|thread| _ = thread.join());
         let numbers = 1..=self.history.0.len();
         numbers.map(|number| std::mem::take(&mut *self.history.changes(number))).collect()
     }

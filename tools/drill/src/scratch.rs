@@ -4,6 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
+use tempfile::TempDir;
 
 use crate::cluster::Layout;
 
@@ -15,11 +16,15 @@ pub(super) struct Scratch {
     pub(super) is_kept: bool,
 }
 
+/// The name is random, because each container gives a drill the same process id.
+pub(super) fn temporary_folder() -> Result<TempDir> {
+    platform::temporary::folder("outcry-drill-")
+        .context("cannot make a folder; TMPDIR names another place")
+}
+
 impl Scratch {
     pub(super) fn new() -> Result<Scratch> {
-        // The name is random, because each container gives a drill the same process id.
-        let folder = platform::temporary::folder("outcry-drill-");
-        let path = folder.context("cannot make a folder; TMPDIR names another place")?.keep();
+        let path = temporary_folder()?.keep();
         let name = path.file_name().unwrap_or_default();
         let shared = match platform::shared_memory() {
             memory if memory.is_dir() && !platform::is_portable() => memory.join(name),
@@ -33,20 +38,12 @@ impl Scratch {
 
     pub(super) fn layout<'a>(&'a self, count: usize, faketime: Option<&'a Path>) -> Layout<'a> {
         Layout {
-            folder: &self.path,
-            shared: &self.shared,
+            folder: self.path.clone(),
+            shared: self.shared.clone(),
             count,
-            stocks: false,
-            config: None,
-            has_short_sales: false,
-            has_market: false,
             symbols: 1,
             faketime,
-            encryption: None,
-            has_feed: false,
-            has_fix: false,
-            has_standby: false,
-            mirrors: &[],
+            ..Layout::default()
         }
     }
 }

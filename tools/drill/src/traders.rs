@@ -2,10 +2,10 @@
 
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, mpsc};
-use std::thread::{self, JoinHandle};
+use std::thread;
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, Result, anyhow, bail};
+use anyhow::{Context, Result, bail};
 use load::LoadError;
 use load::failover::{FailoverLoad, FailoverOptions, OrderEvent, OrderResult};
 use parking_lot::{Mutex, MutexGuard};
@@ -13,6 +13,7 @@ use parking_lot::{Mutex, MutexGuard};
 use crate::overload::Overload;
 use crate::requests::Requests;
 use crate::unknown_orders::UnknownOrders;
+use crate::worker::Worker;
 
 /// Two, so that orders from the same node also match each other.
 const TRADERS_PER_NODE: usize = 2;
@@ -81,7 +82,6 @@ impl Load {
 #[derive(Default)]
 struct Shared {
     requests: Mutex<Requests>,
-    stop: AtomicBool,
     may_pause: AtomicBool,
     skipped_at_us: AtomicU64,
     probe_until_us: AtomicU64,
@@ -93,7 +93,7 @@ pub(super) struct Traders {
     /// All times of a drill count from here.
     pub(super) epoch: Instant,
     shared: Arc<Shared>,
-    thread: Option<JoinHandle<Result<Load, LoadError>>>,
+    thread: Option<Worker<Result<Load, LoadError>>>,
 }
 
 impl Traders {
@@ -102,8 +102,8 @@ impl Traders {
         let epoch = load.epoch();
         let shared = Arc::new(Shared::default());
         let of_thread = Arc::clone(&shared);
-        let thread = thread::Builder::new().name("traders".to_owned());
-        let thread = thread.spawn(move || trade(load, &options, &of_thread))?;
+        let thread =
+            Worker::spawn("traders", move |stop| trade(load, &options, &of_thread, &stop))?;
         Ok(Traders { epoch, shared, thread: Some(thread) })
     }
 
@@ -156,20 +156,14 @@ impl Traders {
 
     /// Stops sending, and waits until they know the outcome of each order.
     pub(super) fn finish(mut self) -> Result<(Requests, Load)> {
-        self.shared.stop.store(true, Ordering::Release);
+        self.thread.iter().for_each(Worker::stop);
         let load = self.join()?;
         Ok((std::mem::take(&mut *self.shared.requests.lock()), load))
     }
 
     fn join(&mut self) -> Result<Load> {
         let thread = self.thread.take().context("the traders have stopped")?;
-        thread.join().map_err(|_| anyhow!("the traders panicked"))?.context("a trader gave up")
-    }
-}
-
-impl Drop for Traders {
-    fn drop(&mut self) {
-        self.shared.stop.store(true, Ordering::Release);
+        thread.join().context("the traders panicked")?.context("a trader gave up")
     }
 }
 
@@ -177,6 +171,7 @@ fn trade(
     mut load: FailoverLoad,
     options: &FailoverOptions,
     shared: &Shared,
+    stop: &AtomicBool,
 ) -> Result<Load, LoadError> {
     let epoch = load.epoch();
     let now_us = || epoch.elapsed().as_micros() as u64;
@@ -194,7 +189,7 @@ fn trade(
     };
     let mut probe_at_us = 0;
     let mut overload = Overload::default();
-    while !shared.stop.load(Ordering::Acquire) {
+    while !stop.load(Ordering::Acquire) {
         // Without orders in flight, a lag comes from an outage.
         let lag = if load.in_flight() > 0 { load.lag() } else { Duration::ZERO };
         let is_paused = overload.update(now_us(), lag, shared.may_pause.load(Ordering::Acquire));

@@ -143,6 +143,7 @@ struct Receiver {
 
 impl LoadDriver {
     pub(super) fn open(options: LoadOptions) -> Result<LoadDriver, LoadError> {
+        options.check()?;
         Endpoint::parse(&options.ws).map_err(LoadError::Url)?;
         let connections = (0..options.connections)
             .map(|connection| {
@@ -153,20 +154,7 @@ impl LoadDriver {
         let schedule = Schedule::new(options.rate, options.peaks);
         let orders = |time: Duration| schedule.due(time.as_nanos() as u64).saturating_sub(1);
         let total = orders(options.warm_up + options.duration);
-        let accounts = options.credentials.len().min(options.connections);
-        let flow = Flow::new(
-            &options.symbols,
-            accounts,
-            options.mix,
-            options.open_orders_max,
-            options.seed,
-            options.recorder.as_ref().map(|_| options.run),
-        );
-        let flow = if options.fix.is_some() {
-            flow.over_fix(&options.symbols, options.uses_sbe)
-        } else {
-            flow
-        };
+        let flow = Flow::new(&options);
         let receiver = Receiver::new(&options)?;
         let start = Instant::now();
         let (next, wake_ups) = (0, 0);
@@ -271,12 +259,9 @@ impl LoadDriver {
         let watch =
             self.receiver.counts.pause_watch.as_mut().filter(|_| interval_latency.is_some());
         let interval_pauses = watch.map(PauseWatch::take_interval);
-        let report = &self.receiver.counts.report;
         Progress {
             elapsed: Duration::from_nanos(now),
-            sent: report.sent,
-            responses: report.responses,
-            rejected: report.rejected_total(),
+            responses: self.receiver.counts.report.responses,
             in_flight: self.receiver.in_flight,
             interval_latency,
             interval_pauses,

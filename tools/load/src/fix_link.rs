@@ -14,21 +14,13 @@ use sbe::Writer;
 use sbe::template::fix::{NEW_ORDER_SINGLE, ORDER_CANCEL_REQUEST};
 
 use super::flow::{Flow, Kind, WrittenOrder, push_number};
-use crate::fix_client::{FixAddress, FixConnection, FixKey, FixSession};
+use crate::fix_client::{FixConnection, FixKey, FixSession};
+use crate::options::FixOptions;
 use crate::sbe_messages::{FixReport, OrderState, sbe_block_length};
 use crate::session::SessionError;
 
 /// The timeout of the Logon.
 const LOGON_TIMEOUT: Duration = Duration::from_secs(10);
-
-/// The FIX port through which the orders go.
-#[derive(Debug, Clone)]
-pub struct FixOptions {
-    pub address: FixAddress,
-    pub version: fix::Version,
-    /// One for each of [`super::LoadOptions::credentials`], of the same account.
-    pub keys: Vec<FixKey>,
-}
 
 /// The FIX state of one connection.
 pub(super) struct FixLink {

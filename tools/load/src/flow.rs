@@ -5,7 +5,7 @@
 use std::collections::VecDeque;
 
 use fix::{Fields, tag};
-use protocol::{Price, Quantity, Side, TimeInForce};
+use protocol::{Price, Side, TimeInForce};
 
 use protocol::random::Random;
 use rustc_hash::FxHashMap;
@@ -13,10 +13,9 @@ use sbe::frame::HEADER_BYTES;
 use sbe::template::fix::NEW_ORDER_SINGLE;
 use sdk::symbol_json;
 
-/// Price levels on each side of the middle on which orders rest, one tick apart.
-pub(super) const LEVELS: u64 = 20;
+use crate::options::{LEVELS, LoadOptions, LoadSymbol};
 
-/// The levels next to the mid price, whose orders are traded against and never canceled. The usual mix adds
+/// The levels next to the mid price, whose orders are traded against and never canceled. The flow adds
 /// slightly more there than it trades away; the limit on open orders takes care of the surplus.
 const NEAR_LEVELS: u64 = 9;
 
@@ -24,44 +23,9 @@ const NEAR_LEVELS: u64 = 9;
 /// which costs one rejected cancel.
 const CLOSED_IDS: usize = 4 << 10;
 
-/// A symbol to trade on.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct LoadSymbol {
-    pub symbol: String,
-    /// The middle around which orders rest, a multiple of `tick`.
-    pub price: Price,
-    pub tick: Price,
-    /// The quantity of every order: a multiple of the step size, above the minimum notional.
-    pub quantity: Quantity,
-}
-
-/// The weights of the request kinds; only their ratio matters.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Mix {
-    pub resting: u64,
-    pub cancels: u64,
-    pub trading: u64,
-}
-
-impl Default for Mix {
-    fn default() -> Mix {
-        Mix { resting: 50, cancels: 30, trading: 20 }
-    }
-}
-
-impl Mix {
-    pub(super) const fn total(self) -> u64 {
-        self.resting.saturating_add(self.cancels).saturating_add(self.trading)
-    }
-
-    const fn pick(self, random_pick: u64) -> Kind {
-        match random_pick {
-            _ if random_pick < self.resting => Kind::Rest,
-            _ if random_pick < self.resting.saturating_add(self.cancels) => Kind::Cancel,
-            _ => Kind::Trade,
-        }
-    }
-}
+/// The shares of resting orders and of cancels among the requests. The other requests trade.
+const RESTING_PERCENT: u64 = 50;
+const CANCEL_PERCENT: u64 = 30;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Kind {
@@ -130,7 +94,6 @@ struct AccountFlow {
 
 pub(super) struct Flow {
     random: Random,
-    mix: Mix,
     requests: Vec<RequestTemplates>,
     accounts: Vec<AccountFlow>,
     open_orders_max: usize,
@@ -142,14 +105,9 @@ pub(super) struct Flow {
 }
 
 impl Flow {
-    pub(super) fn new(
-        symbols: &[LoadSymbol],
-        accounts: usize,
-        mix: Mix,
-        open_orders_max: usize,
-        seed: u64,
-        run: Option<u64>,
-    ) -> Flow {
+    pub(super) fn new(options: &LoadOptions) -> Flow {
+        let LoadOptions { symbols, run, .. } = options;
+        let accounts = options.credentials.len().min(options.connections);
         let account = || AccountFlow {
             open: symbols.iter().map(|_| OpenOrders::default()).collect(),
             closed: vec![u64::MAX; CLOSED_IDS],
@@ -157,12 +115,11 @@ impl Flow {
             trades: 0,
         };
         Flow {
-            random: Random::new(seed),
-            mix,
-            requests: symbols.iter().map(RequestTemplates::new).collect(),
+            random: Random::new(options.seed),
+            requests: symbols.iter().map(|symbol| RequestTemplates::new(symbol, options)).collect(),
             accounts: (0..accounts).map(|_| account()).collect(),
-            open_orders_max,
-            names: run.map(|run| format!("load-{run}-")),
+            open_orders_max: options.open_orders_max,
+            names: options.recorder.as_ref().map(|_| format!("load-{run}-")),
             window_ms: None,
         }
     }
@@ -182,18 +139,15 @@ impl Flow {
         }
     }
 
-    /// Makes [`Flow::template`] return FIX fields. In SBE they are a new order's block of fixed fields, and the symbol.
-    pub(super) fn over_fix(self, symbols: &[LoadSymbol], uses_sbe: bool) -> Flow {
-        let templates =
-            if uses_sbe { RequestTemplates::of_fix_sbe } else { RequestTemplates::of_fix };
-        Flow { requests: symbols.iter().map(templates).collect(), ..self }
-    }
-
     /// Chooses the next request of an account.
     #[inline]
     pub(super) fn choose(&mut self, account: usize) -> WrittenOrder {
         let symbol = self.random.below(self.requests.len() as u64) as usize;
-        let wanted = self.mix.pick(self.random.below(self.mix.total()));
+        let wanted = match self.random.below(100) {
+            pick if pick < RESTING_PERCENT => Kind::Rest,
+            pick if pick < RESTING_PERCENT + CANCEL_PERCENT => Kind::Cancel,
+            _ => Kind::Trade,
+        };
         self.decide(account, symbol, wanted)
     }
 
@@ -257,7 +211,8 @@ impl Flow {
         WrittenOrder { kind, symbol, order_id: 0 }
     }
 
-    /// Chooses the side and the price of a request, and returns its constant part.
+    /// Chooses the side and the price of a request, and returns its constant part. Over FIX that is FIX
+    /// fields. In SBE they are a new order's block of fixed fields, and the symbol.
     pub(super) fn template(&mut self, account: usize, written: WrittenOrder) -> &[u8] {
         let requests = &self.requests[written.symbol];
         match written.kind {
@@ -356,30 +311,21 @@ fn closed_index(order_id: u64) -> usize {
 }
 
 impl RequestTemplates {
-    fn new(symbol: &LoadSymbol) -> RequestTemplates {
-        let name = symbol_json(&symbol.symbol);
-        let cancel =
-            format!(",\"method\":\"order.cancel\",\"params\":{{\"symbol\":{name},\"orderId\":");
-        RequestTemplates::of(symbol, place, cancel.into_bytes())
-    }
-
-    fn of_fix(symbol: &LoadSymbol) -> RequestTemplates {
+    fn new(symbol: &LoadSymbol, options: &LoadOptions) -> RequestTemplates {
         let mut cancel = Vec::new();
-        Fields(&mut cancel).text(tag::SYMBOL, &symbol.symbol);
-        RequestTemplates::of(symbol, place_over_fix, cancel)
-    }
-
-    fn of_fix_sbe(symbol: &LoadSymbol) -> RequestTemplates {
-        let mut cancel = Vec::new();
-        sbe::Writer(&mut cancel).text8(&symbol.symbol);
-        RequestTemplates::of(symbol, place_over_fix_sbe, cancel)
-    }
-
-    fn of(
-        symbol: &LoadSymbol,
-        place: fn(&LoadSymbol, Side, TimeInForce, Price) -> Vec<u8>,
-        cancel: Vec<u8>,
-    ) -> RequestTemplates {
+        let place = if options.fix.is_none() {
+            let name = symbol_json(&symbol.symbol);
+            let text =
+                format!(",\"method\":\"order.cancel\",\"params\":{{\"symbol\":{name},\"orderId\":");
+            cancel = text.into_bytes();
+            place
+        } else if options.uses_sbe {
+            sbe::Writer(&mut cancel).text8(&symbol.symbol);
+            place_over_fix_sbe
+        } else {
+            Fields(&mut cancel).text(tag::SYMBOL, &symbol.symbol);
+            place_over_fix
+        };
         let sides = [Side::Buy, Side::Sell];
         let rest = sides.map(|side| {
             let away = |level| price_at(symbol, side.opposite(), level + 1);
@@ -467,7 +413,14 @@ mod tests {
     }
 
     fn flow(seed: u64) -> Flow {
-        Flow::new(&symbols(), 2, Mix::default(), 30, seed, Some(seed))
+        let credentials = vec![sdk::Credentials::new("key", "secret"); 2];
+        Flow::new(&LoadOptions {
+            open_orders_max: 30,
+            seed,
+            run: seed,
+            recorder: Some("unused".into()),
+            ..LoadOptions::new("", credentials, symbols())
+        })
     }
 
     fn next(flow: &mut Flow, account: usize, number: u64) -> (WrittenOrder, Value) {

@@ -28,10 +28,8 @@ use std::thread;
 
 pub use drive::{Batches, failover};
 pub use error::LoadError;
-pub use fix_link::FixOptions;
-pub use flow::{LoadSymbol, Mix};
 pub use latency::{Latencies, Percentiles, PercentilesHeading};
-pub use options::{IN_FLIGHT_MAX, LoadOptions, OPEN_ORDERS_MAX, POLL};
+pub use options::{FixOptions, IN_FLIGHT_MAX, LoadOptions, LoadSymbol, OPEN_ORDERS_MAX};
 pub use pauses::{PausedTime, Pauses};
 pub use report::{Executed, LoadReport, Progress};
 pub use schedule::Peaks;
@@ -48,7 +46,6 @@ pub fn run(
     progress: impl FnMut(&Progress),
     stop: &AtomicBool,
 ) -> Result<LoadReport, LoadError> {
-    options.check()?;
     drive::LoadDriver::open(options)?.run(progress, stop)
 }
 
@@ -58,9 +55,10 @@ pub fn run_with_subscriber(
     progress: impl FnMut(&Progress),
     stop: &AtomicBool,
 ) -> Result<(LoadReport, Percentiles), LoadError> {
+    // Before the subscriber connects, so that wrong options are reported as such.
     options.check()?;
-    let subscriber =
-        Subscriber::open_trades(&options.ws, &options.symbols).map_err(LoadError::Subscriber)?;
+    let subscriber = Subscriber::open(&options.ws, &options.symbols, &["trade"])
+        .map_err(LoadError::Subscriber)?;
     let warm_up_us = options.warm_up.as_micros() as u64;
     let driver = drive::LoadDriver::open(options)?;
     let from_us = sdk::unix_us() + warm_up_us;

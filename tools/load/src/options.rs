@@ -3,11 +3,11 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use protocol::{Price, Quantity};
 use sdk::Credentials;
 
 use super::error::LoadError;
-use super::fix_link::FixOptions;
-use super::flow::{LEVELS, LoadSymbol, Mix};
+use super::fix_client::{FixAddress, FixKey};
 use super::schedule::Peaks;
 
 /// The default limit of orders in flight: 0.2 s at 150,000 orders/s.
@@ -16,8 +16,28 @@ pub const IN_FLIGHT_MAX: usize = 32 << 10;
 /// The default limit of open orders per account and symbol, below the venue's usual 200.
 pub const OPEN_ORDERS_MAX: usize = 150;
 
-/// The default sleep between two polls of the sockets.
-pub const POLL: Duration = Duration::from_micros(100);
+/// Price levels on each side of the middle on which orders rest, one tick apart.
+pub(super) const LEVELS: u64 = 20;
+
+/// A symbol to trade on.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct LoadSymbol {
+    pub symbol: String,
+    /// The middle around which orders rest, a multiple of `tick`.
+    pub price: Price,
+    pub tick: Price,
+    /// The quantity of every order: a multiple of the step size, above the minimum notional.
+    pub quantity: Quantity,
+}
+
+/// The FIX port through which the orders go.
+#[derive(Debug, Clone)]
+pub struct FixOptions {
+    pub address: FixAddress,
+    pub version: fix::Version,
+    /// One for each of [`LoadOptions::credentials`], of the same account.
+    pub keys: Vec<FixKey>,
+}
 
 #[derive(Debug, Clone)]
 pub struct LoadOptions {
@@ -41,7 +61,6 @@ pub struct LoadOptions {
     /// Time that is measured, after `warm_up`, which is not.
     pub duration: Duration,
     pub warm_up: Duration,
-    pub mix: Mix,
     pub seed: u64,
     /// A part of each client order id, so that two runs with one seed name different orders.
     pub run: u64,
@@ -50,9 +69,7 @@ pub struct LoadOptions {
     pub in_flight_max: usize,
     /// Open orders per account and symbol.
     pub open_orders_max: usize,
-    /// The sleep between two polls of the sockets; zero spins. It is part of every latency.
-    pub poll: Duration,
-    /// In place of that sleep, it waits until a response arrives or the next order is due. That takes more CPU time.
+    /// In place of a short sleep, it waits until a response arrives or the next order is due. That takes more CPU time.
     pub wakes_for_responses: bool,
     /// If true, order `k` goes through connection `k mod connections`, in its own write. Otherwise all orders
     /// that are due at one wake-up go through one connection, round-robin, in one write.
@@ -88,12 +105,10 @@ impl LoadOptions {
             watches_pauses: false,
             duration: Duration::from_secs(10),
             warm_up: Duration::from_secs(2),
-            mix: Mix::default(),
             seed: 1,
             run: 1,
             in_flight_max: IN_FLIGHT_MAX,
             open_orders_max: OPEN_ORDERS_MAX,
-            poll: POLL,
             wakes_for_responses: false,
             spread: false,
             recorder: None,
@@ -127,7 +142,6 @@ impl LoadOptions {
             {
                 wrong("a peak is empty, or ends after its interval")
             }
-            _ if self.mix.total() == 0 => wrong("an empty mix"),
             _ if self.in_flight_max == 0 => wrong("no orders in flight"),
             _ => Ok(()),
         }

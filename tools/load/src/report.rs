@@ -20,9 +20,7 @@ const OTHER_CODE: i64 = 0;
 pub struct Progress {
     /// Since the first order was due.
     pub elapsed: Duration,
-    pub sent: u64,
     pub responses: u64,
-    pub rejected: u64,
     pub in_flight: u64,
     /// The latency of the responses in the interval that has just ended, if one has.
     pub interval_latency: Option<Percentiles>,
@@ -135,6 +133,7 @@ impl fmt::Display for LoadReport {
 }
 
 /// The counters of a running load test.
+#[derive(Default)]
 pub(super) struct Counts {
     pub(super) report: LoadReport,
     pub(super) latency: Latencies,
@@ -149,14 +148,8 @@ pub(super) struct Counts {
 impl Counts {
     pub(super) fn new(symbols: usize) -> Counts {
         let by_symbol = vec![Executed::default(); symbols];
-        Counts {
-            report: LoadReport { by_symbol, ..LoadReport::default() },
-            latency: Latencies::new(),
-            service: Latencies::new(),
-            interval: None,
-            pause_watch: None,
-            measured_responses: 0,
-        }
+        let report = LoadReport { by_symbol, ..LoadReport::default() };
+        Counts { report, ..Counts::default() }
     }
 
     pub(super) fn rejected(&mut self, code: i64, text: impl FnOnce() -> String) {

@@ -6,8 +6,8 @@ use std::time::Duration;
 use sdk::scan::{number_after, text_after};
 use sdk::{Socket, SocketError, is_timeout, unix_us};
 
-use crate::flow::LoadSymbol;
 use crate::latency::Latencies;
+use crate::options::LoadSymbol;
 
 /// Once the load is over, a silence of this length means that every trade has arrived.
 const SILENCE: Duration = Duration::from_secs(2);
@@ -15,17 +15,8 @@ const SILENCE: Duration = Duration::from_secs(2);
 pub struct Subscriber(Socket);
 
 impl Subscriber {
-    /// Its streams are subscribed when this returns.
-    pub fn open(ws: &str, symbols: &[LoadSymbol]) -> Result<Subscriber, SocketError> {
-        Subscriber::open_streams(ws, symbols, &["trade", "depth@100ms"])
-    }
-
-    /// Like [`Subscriber::open`], without the depth.
-    pub(crate) fn open_trades(ws: &str, symbols: &[LoadSymbol]) -> Result<Subscriber, SocketError> {
-        Subscriber::open_streams(ws, symbols, &["trade"])
-    }
-
-    fn open_streams(
+    /// Its streams are subscribed when this returns. `kinds` are those of each symbol, as in `trade`.
+    pub fn open(
         ws: &str,
         symbols: &[LoadSymbol],
         kinds: &[&str],

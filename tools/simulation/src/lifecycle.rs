@@ -68,7 +68,6 @@ pub(super) fn finish(
     mut checker: Checker,
     from: u64,
     elapsed: Duration,
-    was_stopped: bool,
 ) -> Result<Summary> {
     node.drain()?;
     checker.poll()?;
@@ -78,5 +77,5 @@ pub(super) fn finish(
     drop(checker);
     node.close()?;
     let commands = outcome.sequence - from;
-    Ok(Summary { outcome, commands, events, trades, elapsed, was_stopped })
+    Ok(Summary { outcome, commands, events, trades, elapsed })
 }

@@ -90,6 +90,6 @@ impl Lockstep {
         let elapsed = began.elapsed();
         let Lockstep { node, checker, producers, from, .. } = self;
         drop(producers);
-        finish(node, checker, from, elapsed, signals.stop.load(Ordering::Acquire))
+        finish(node, checker, from, elapsed)
     }
 }

@@ -15,7 +15,6 @@ pub struct Summary {
     pub events: u64,
     pub trades: u64,
     pub elapsed: Duration,
-    pub was_stopped: bool,
 }
 
 impl fmt::Display for Summary {

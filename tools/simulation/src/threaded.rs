@@ -35,7 +35,7 @@ pub fn run(
     if from >= simulation.commands {
         // These slots will not be used, and would keep the runtime folder from being removed.
         drop((admin, gateways));
-        return finish(node, checker, from, began.elapsed(), false);
+        return finish(node, checker, from, began.elapsed());
     }
     let running = RunningNode::start(node, threads)?;
     let is_stopped = || signals.stop.load(Ordering::Acquire);
@@ -53,11 +53,11 @@ pub fn run(
             if is_stopped() { Ok(()) } else { Err(error) }
         }
     };
-    let (was_stopped, elapsed) = (is_stopped(), began.elapsed());
+    let elapsed = began.elapsed();
     // If a stage failed, that is the cause of any error of the producers, so it is reported first.
     let node = running.stop()?;
     traffic?;
-    finish(node, checker, from, elapsed, was_stopped)
+    finish(node, checker, from, elapsed)
 }
 
 fn set_up(

@@ -15,6 +15,7 @@ pub(super) struct Rates {
     pub(super) rejections: u64,
 }
 
+#[derive(Default)]
 pub(super) struct Model {
     /// The address.
     pub(super) base: String,
@@ -31,15 +32,7 @@ pub(super) struct Model {
 
 impl Model {
     pub(super) fn new(base: &str) -> Model {
-        Model {
-            base: base.to_owned(),
-            sample: Sample::default(),
-            rates: None,
-            sampled_at: None,
-            silence: None,
-            window: 0,
-            first_book: 0,
-        }
+        Model { base: base.to_owned(), ..Model::default() }
     }
 
     pub(super) fn update(&mut self, result: PollResult, now: Instant) {

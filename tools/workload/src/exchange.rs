@@ -8,8 +8,8 @@ use engine::lookahead::Lookahead;
 use protocol::command::*;
 use protocol::{
     AccountId, Amount, CancelRestrictions, Command, Envelope, FeeScope, InstrumentDefinition,
-    InstrumentId, OrderId, OrderKind, Origin, Price, Quantity, QuantityUnit, SECOND_NS, Sequenced,
-    Side, Stamp, StpMode, Text, TimeInForce, TransferDirection,
+    InstrumentId, OrderId, OrderKind, Origin, Price, Quantity, SECOND_NS, Sequenced, Side, Stamp,
+    Text, TimeInForce, TransferDirection,
 };
 
 use super::log::MemoryLog;
@@ -159,14 +159,10 @@ impl Translator {
             side: side_of(operation),
             kind: OrderKind::Limit,
             time_in_force,
-            stp_mode: StpMode::None,
-            quantity_unit: QuantityUnit::Base,
             price: price_of(operation),
             quantity: quantity_of(operation),
-            stop_price: Price::ZERO,
             client_order_id: client_order_id(operation.id),
-            strategy_id: 0,
-            strategy_type: 0,
+            ..OrderRequest::EMPTY
         };
         NewOrder { envelope: self.envelope(), request, dry_run: false }.into()
     }

@@ -26,7 +26,7 @@ impl Layers {
             tls: TlsSettings::default(),
             data_directory: PathBuf::new(),
             runtime_directory: None,
-            durability: Durability::Async,
+            durability: Durability::Sync,
             async_interval: Duration::ZERO,
             segment_bytes: 0,
             snapshot_interval: Duration::ZERO,
@@ -114,7 +114,7 @@ impl Layers {
         for (name, text) in variables {
             let source = Source::Environment(name.clone());
             if let Some(setting) = SETTINGS.iter().find(|setting| setting.variable() == name) {
-                self.put(setting, text.trim(), source)?;
+                self.put(setting, &without_brackets(setting, text.trim()), source)?;
                 continue;
             }
             let is_ours = SETTINGS.iter().any(|setting| {
@@ -133,7 +133,7 @@ impl Layers {
         for (key, text) in flags {
             let source = Source::Flag(key.clone());
             match SETTINGS.iter().find(|setting| setting.key == key) {
-                Some(setting) => self.put(setting, text, source)?,
+                Some(setting) => self.put(setting, &without_brackets(setting, text), source)?,
                 None => {
                     let known: Vec<&str> = SETTINGS.iter().map(|setting| setting.key).collect();
                     return Err(unknown(source, "setting", &did_you_mean(key, known)));
@@ -146,6 +146,17 @@ impl Layers {
     pub(crate) fn finish(self) -> (Local, Vec<EffectiveValue>) {
         (self.local, self.effective)
     }
+}
+
+/// Turns a list as a file and `config show` write it, `["a", "b"]`, into `a,b`. Any other text stays.
+fn without_brackets(setting: &Setting, text: &str) -> String {
+    let is_list = setting.shown("") == "[]";
+    let items = match text.parse() {
+        Ok(toml::Value::Array(items)) if is_list => items,
+        _ => return text.to_owned(),
+    };
+    let item = |item: &toml::Value| item.as_str().map_or_else(|| item.to_string(), str::to_owned);
+    Vec::from_iter(items.iter().map(item)).join(",")
 }
 
 /// `near` suggests a name, or is empty. The list of all settings would hide the suggestion.

@@ -4,6 +4,8 @@ use std::ops::RangeInclusive;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use user_input::duration;
+
 use super::types::Local;
 use super::values::{integer, items, path};
 
@@ -104,7 +106,11 @@ impl Setting {
 
     /// Parses the text and stores its value. `None`: it is not allowed.
     pub(super) fn put(&self, local: &mut Local, text: &str) -> Option<()> {
-        let number = |range: &RangeInclusive<u64>| integer(text, *range.start(), *range.end());
+        let number = |range: &RangeInclusive<u64>| {
+            let of_duration =
+                || duration::whole(text, self.unit()?).filter(|it| range.contains(it));
+            integer(text, *range.start(), *range.end()).or_else(of_duration)
+        };
         match &self.value {
             Value::Flag(field) => *field(local) = text.parse().ok()?,
             Value::Number(range, _, field) => field.set(local, number(range)?)?,
@@ -115,6 +121,16 @@ impl Setting {
             Value::Text(_, set) => set(local, text)?,
         }
         Some(())
+    }
+
+    /// The unit in which a bare number counts, if the setting is a duration.
+    fn unit(&self) -> Option<Duration> {
+        match self.key.rsplit_once('_')? {
+            (_, "s") => Some(Duration::from_secs(1)),
+            (_, "ms") => Some(Duration::from_millis(1)),
+            (_, "us") => Some(Duration::from_micros(1)),
+            _ => None,
+        }
     }
 
     /// `log.durability` → `OUTCRY_LOG_DURABILITY`.

@@ -128,6 +128,7 @@ pub struct ClusterSettings {
 pub struct FeedSettings {
     /// `VENUE:SYMBOL`. If this is empty, no feed runs.
     pub sources: Vec<String>,
+    pub motion: marketdata::steering::Motion,
     /// `VENUE=URL`.
     pub ws_urls: Vec<String>,
     /// `VENUE=URL`.

@@ -70,18 +70,25 @@ pub(super) fn origins(text: &str) -> Option<Vec<String>> {
     items(text).all(is_origin).then(|| items(text).map(str::to_owned).collect())
 }
 
-/// A list of different `HOST:PORT`.
-pub(super) fn addresses(text: &str) -> Option<Vec<String>> {
-    let mut nodes: Vec<String> = Vec::new();
+/// The items of a list, if each is valid and none occurs twice.
+fn distinct(text: &str, is_valid: impl Fn(&str) -> bool) -> Option<Vec<String>> {
+    let mut list: Vec<String> = Vec::new();
     for item in items(text) {
-        let (host, port) = item.rsplit_once(':')?;
-        let is_plain = !host.is_empty() && host.bytes().all(|byte| byte.is_ascii_graphic());
-        integer(port, 1, 65_535)?;
-        if !is_plain || nodes.iter().any(|it| it == item) {
+        if !is_valid(item) || list.iter().any(|earlier| earlier == item) {
             return None;
         }
-        nodes.push(item.to_owned());
+        list.push(item.to_owned());
     }
+    Some(list)
+}
+
+/// A list of different `HOST:PORT`.
+pub(super) fn addresses(text: &str) -> Option<Vec<String>> {
+    let nodes = distinct(text, |item| {
+        let Some((host, port)) = item.rsplit_once(':') else { return false };
+        let is_plain = !host.is_empty() && host.bytes().all(|byte| byte.is_ascii_graphic());
+        is_plain && integer(port, 1, 65_535).is_some()
+    })?;
     (nodes.len() <= store::durable::MEMBERS_MAX).then_some(nodes)
 }
 
@@ -96,32 +103,19 @@ pub(super) fn multicast_groups(text: &str) -> Option<Vec<SocketAddrV4>> {
 
 /// A list of `VENUE:SYMBOL` or `VENUE=URL`, each once.
 pub(super) fn feed_list(text: &str, between: char) -> Option<Vec<String>> {
-    let mut list: Vec<String> = Vec::new();
-    for item in items(text) {
-        let (venue, value) = item.split_once(between)?;
+    distinct(text, |item| {
+        let Some((venue, value)) = item.split_once(between) else { return false };
         let is_known = feed::shell::venues::VENUE_NAMES.contains(&venue);
         // A symbol may be of any script, a URL is ASCII.
         let is_word = |it: char| match it.is_ascii() {
             true => it.is_ascii_graphic(),
             false => between == ':' && !it.is_whitespace() && !it.is_control(),
         };
-        let is_plain = !value.is_empty() && value.chars().all(is_word);
-        if !is_known || !is_plain || list.iter().any(|it| it == item) {
-            return None;
-        }
-        list.push(item.to_owned());
-    }
-    Some(list)
+        is_known && !value.is_empty() && value.chars().all(is_word)
+    })
 }
 
 /// A list of distinct stream names, each without its symbol.
 pub(super) fn topics(text: &str) -> Option<Vec<String>> {
-    let mut topics: Vec<String> = Vec::new();
-    for item in items(text) {
-        if !Relay::has_topic(item) || topics.iter().any(|it| it == item) {
-            return None;
-        }
-        topics.push(item.to_owned());
-    }
-    Some(topics)
+    distinct(text, Relay::has_topic)
 }

@@ -126,3 +126,15 @@ fn a_file_of_another_kind_is_named() {
     let error = load(Some(&path), [], &[]).unwrap_err().to_string();
     assert!(error.contains("which `outcry instruments import` reads"), "{error}");
 }
+
+#[test]
+fn a_flag_and_a_variable_take_a_list_as_a_file_writes_it() {
+    let flags =
+        [("feed.sources", r#"["binance:BTCUSDT", 'bitget:BTCUSDT']"#), ("data.directory", "[1]")];
+    let flags = flags.map(|(key, text)| (key.to_owned(), text.to_owned()));
+    let variables = [("OUTCRY_THREADS_CORES".to_owned(), "[0]".to_owned())];
+    let local = load(None, variables, &flags).unwrap().local;
+    assert_eq!(local.feed.sources, ["binance:BTCUSDT", "bitget:BTCUSDT"]);
+    assert_eq!(local.cores, [0]);
+    assert_eq!(local.data_directory.to_str(), Some("[1]"));
+}

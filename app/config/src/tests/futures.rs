@@ -98,13 +98,3 @@ fn the_demo_leaves_out_its_contracts_if_their_wallet_is_a_spot_asset() {
         assert_eq!(exchange.state.contracts.len(), contracts);
     }
 }
-
-#[test]
-fn without_futures_a_plan_has_no_command_about_a_contract() {
-    let more = "[[account]]\nname = \"carol\"\nbalances = { \"USDT.F\" = 5 }\n\
-                [[risk]]\nsymbol = \"BTCUSDT.P\"\nopen_orders_max = 1\n";
-    let mut config = parse(&format!("{VENUE}{CONTRACT}{more}"), "t.toml").unwrap();
-    config.venue.remove_futures();
-    let plan = plan(&config, &Exchange::started(VENUE).state, &sealer()).unwrap();
-    assert_eq!(plan.to_string(), "+ account carol [TRADE DEPOSIT WITHDRAW]\n");
-}

@@ -239,6 +239,27 @@ fn the_stock_exchange_starts_from_its_file_and_then_needs_no_change() {
 }
 
 #[test]
+fn a_stock_pays_its_commission_in_cash_unless_the_file_asks_for_the_received_asset() {
+    let file = |asset: &str| {
+        format!(
+            "[[instrument]]\nsymbols = [\"ACME\"]\nquote = \"USD\"\n\
+             [[instrument]]\nsymbol = \"BTCUSD\"\nbase = \"BTC\"\nquote = \"USD\"\n\
+             [fees]\nmaker = \"0.1%\"\ntaker = \"0.1%\"\n{asset}"
+        )
+    };
+    let mut exchange = Exchange::new();
+    for (asset, stock_pays_cash) in [("", true), ("asset = \"received\"", false), ("", true)] {
+        let plan = exchange.plan(&file(asset)).unwrap();
+        exchange.start(&plan);
+        let definitions = exchange.state.instruments.values();
+        let pay_cash = Vec::from_iter(definitions.map(|listed| listed.pays_commission_in_cash()));
+        assert_eq!(pay_cash, [stock_pays_cash, false], "{asset}");
+        assert!(!exchange.state.charges_in_quote);
+        assert!(exchange.plan(&file(asset)).unwrap().is_empty());
+    }
+}
+
+#[test]
 fn too_many_instruments_are_rejected_before_they_are_read() {
     let symbols = Vec::from_iter((0..70_000).map(|number| format!("\"S{number}\"")));
     let text = format!("[[instrument]]\nquote = \"USD\"\nsymbols = [{}]", symbols.join(","));
@@ -275,7 +296,7 @@ fn mistakes_in_a_stock_exchange_are_named() {
         ("\"NYSE\"", "\"LSE\"", "NYSE"),
         ("# names = { STK001", "names = { STK021", "STK021"),
         ("# generated = true", "generated = { intraday = 1 }", "intraday"),
-        ("asset = \"quote\"", "asset = \"USD\"", "quote"),
+        ("[fees]", "[fees]\nasset = \"USD\"", "quote"),
         ("\"STK002\"", "\"STK001\"", "STK001"),
         ("lot_size =", "lot_sizes =", "lot_size"),
     ] {

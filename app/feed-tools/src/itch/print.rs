@@ -4,6 +4,7 @@ use std::io::{self, Write};
 
 use anyhow::{Context, Result};
 use cli_support::text::decimal;
+use gateway_core::calendar::time_text;
 use itch::receiver::Listener;
 use itch::{Body, Book, Message, Symbol};
 use protocol::{SECOND_NS, Side};
@@ -28,13 +29,7 @@ pub(super) fn message(
     out: &mut dyn Write,
 ) -> io::Result<()> {
     let (seconds, micros) = (message.time_ns / SECOND_NS, message.time_ns % SECOND_NS / 1_000);
-    write!(
-        out,
-        "{number:>9} {:02}:{:02}:{:02}.{micros:06} ",
-        seconds / 3_600,
-        seconds / 60 % 60,
-        seconds % 60
-    )?;
+    write!(out, "{number:>9} {}.{micros:06} ", time_text(seconds as u32))?;
     match (message.body, book.symbol(message.locate)) {
         (Body::SystemEvent { code }, _) => {
             writeln!(out, "{:8} S system event {}", "", code.escape_ascii())

@@ -1,18 +1,15 @@
-//! Detection of compression and text encoding from a file's first bytes.
+//! Detection of compression from a file's first bytes.
 
 use std::io::{self, BufReader, ErrorKind, Read};
 
 use flate2::read::MultiGzDecoder;
 
 use super::buffer::BUFFER_LENGTH;
-use super::unicode::Mark;
 
-/// The compression or encoding of a file.
+/// The compression of a file.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Container {
     Plain,
-    /// Text with a recognizable encoding.
-    Text(Mark),
     Gzip,
     Zstd,
     Zip,
@@ -48,7 +45,7 @@ impl Container {
             // The second pattern is a skippable frame, with which pzstd begins.
             [0x28, 0xb5, 0x2f, 0xfd, ..] | [0x50, 0x2a, 0x4d, 0x18, ..] => Container::Zstd,
             [b'P', b'K', 3, 4, ..] | [b'P', b'K', 5, 6, ..] => Container::Zip,
-            _ => Mark::of(head).map_or(Container::Plain, Container::Text),
+            _ => Container::Plain,
         }
     }
 }

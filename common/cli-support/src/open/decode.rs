@@ -3,10 +3,10 @@
 use std::io::{BufReader, Cursor, Read};
 
 use anyhow::{Context, Result, bail};
+use encoding_rs_io::DecodeReaderBytesBuilder;
 
 use super::buffer::{BUFFER_LENGTH, Stream};
 use super::compression::{self, Container, Truncated};
-use super::unicode;
 
 /// The most nested layers of compression. A `.csv.gz` in a zip archive has two.
 pub(super) const LAYERS_MAX: usize = 3;
@@ -20,20 +20,15 @@ pub(super) type Unzip<'a> = &'a dyn Fn() -> Result<Box<dyn Read + Send>>;
 
 /// Removes one layer after another. Only a file on disk can be a zip archive, and only then is `unzip` set.
 pub(super) fn decoded(
-    mut reader: Box<dyn Read + Send>,
+    reader: Box<dyn Read + Send>,
     unzip: Option<Unzip<'_>>,
     layers: usize,
 ) -> Result<Stream> {
-    let mut head = Vec::with_capacity(HEAD_LENGTH);
-    let read = reader.by_ref().take(HEAD_LENGTH as u64).read_to_end(&mut head);
-    if let Err(error) = read {
-        reader = Box::new(Truncated::of(&error).ok_or(error).context("cannot read")?);
-    }
+    let (head, rest) = split_head(reader)?;
     let form = Container::of(&head);
-    let content = Cursor::new(head).chain(reader).take(STREAMED_BYTES_MAX);
+    let content = Cursor::new(head).chain(rest).take(STREAMED_BYTES_MAX);
     let unpacked = match form {
-        Container::Plain => return Ok(Box::new(BufReader::with_capacity(BUFFER_LENGTH, content))),
-        Container::Text(mark) => return Ok(unicode::decode(content, mark)),
+        Container::Plain => return in_utf8(content),
         Container::Unsupported(what) => bail!("{what}"),
         _ if layers == 0 => bail!("packed more than {LAYERS_MAX} times: unpack it first"),
         Container::Gzip => compression::gzip(content),
@@ -44,4 +39,22 @@ pub(super) fn decoded(
         }
     };
     decoded(unpacked, None, layers - 1)
+}
+
+/// Decodes a text by its byte order mark, and drops the mark. Content without one passes through unchanged.
+fn in_utf8(content: impl Read + Send + 'static) -> Result<Stream> {
+    let text = DecodeReaderBytesBuilder::new().utf8_passthru(true).strip_bom(true).build(content);
+    // Callers detect a format in the first buffer, and the decoder's first read has only three bytes.
+    let (head, rest) = split_head(Box::new(text))?;
+    Ok(Box::new(BufReader::with_capacity(BUFFER_LENGTH, Cursor::new(head).chain(rest))))
+}
+
+/// Reads the leading bytes, and returns them with the rest.
+fn split_head(mut reader: Box<dyn Read + Send>) -> Result<(Vec<u8>, Box<dyn Read + Send>)> {
+    let mut head = Vec::with_capacity(HEAD_LENGTH);
+    let read = reader.by_ref().take(HEAD_LENGTH as u64).read_to_end(&mut head);
+    if let Err(error) = read {
+        reader = Box::new(Truncated::of(&error).ok_or(error).context("cannot read")?);
+    }
+    Ok((head, reader))
 }

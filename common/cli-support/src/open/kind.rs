@@ -1,55 +1,29 @@
 //! Detection of market data files by their first bytes. A user who opens the wrong kind of file is told
 //! what it is and which command reads it.
 
-use std::fmt;
-
-/// A kind of file that is known by name.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Kind {
-    Lobster,
-    Bitstamp,
-    CmeMbo,
-    /// Databento data with a schema other than MBO.
-    Databento,
-    DatabentoBinary,
-    FeedRecording,
-    ExchangeInfo,
-    Operations,
-    BinancePublicData,
-    Tardis,
-    NumPy,
-    /// The output of `outcry market convert`.
-    Market,
-    Configuration,
+protocol::text_enum! {
+    /// A kind of file that is known by name. Its text describes it, and names the command that reads it.
+    #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+    pub enum Kind {
+        Lobster = "messages of LOBSTER, which `outcry replay-capture lobster` reads",
+        Bitstamp = "order events of Bitstamp, which `outcry replay-capture bitstamp` reads",
+        CmeMbo = "CME's market by order, which `outcry replay-capture cme-mbo` reads",
+        /// Databento data with a schema other than MBO.
+        Databento = "Databento's data without orders: `outcry serve --market` reads its trades, quotes, books and \
+             candles, and `outcry replay-capture cme-mbo` the schema `mbo`",
+        DatabentoBinary = "Databento's binary form (DBN), which `outcry serve --market` reads",
+        FeedRecording = "messages of a feed, which `outcry feed replay` reads",
+        ExchangeInfo = "an exchangeInfo response, which `outcry instruments import` reads",
+        Operations = "an operation file, which `outcry bench engine --ops` reads",
+        BinancePublicData = "Binance's public data (data.binance.vision): trades, candles and levels without orders, \
+             which `outcry serve --market` reads",
+        Tardis = "Tardis' CSV: levels and trades without orders, which `outcry serve --market` reads",
+        NumPy = "a NumPy array, as hftbacktest keeps its data: `outcry serve --market` reads it",
+        /// The output of `outcry market convert`.
+        Market = "a market in the compact format, which `outcry serve --market` reads",
+        Configuration = "a configuration, which `outcry serve --config` reads",
+    }
 }
-
-/// A description of each kind, with the command that reads it.
-const NAMES: &[(Kind, &str)] = &[
-    (Kind::Lobster, "messages of LOBSTER, which `outcry replay-capture lobster` reads"),
-    (Kind::Bitstamp, "order events of Bitstamp, which `outcry replay-capture bitstamp` reads"),
-    (Kind::CmeMbo, "CME's market by order, which `outcry replay-capture cme-mbo` reads"),
-    (
-        Kind::Databento,
-        "Databento's data without orders: `outcry serve --market` reads its trades, quotes, books and \
-         candles, and `outcry replay-capture cme-mbo` the schema `mbo`",
-    ),
-    (Kind::DatabentoBinary, "Databento's binary form (DBN), which `outcry serve --market` reads"),
-    (Kind::FeedRecording, "messages of a feed, which `outcry feed replay` reads"),
-    (Kind::ExchangeInfo, "an exchangeInfo response, which `outcry instruments import` reads"),
-    (Kind::Operations, "an operation file, which `outcry bench engine --ops` reads"),
-    (
-        Kind::BinancePublicData,
-        "Binance's public data (data.binance.vision): trades, candles and levels without orders, \
-         which `outcry serve --market` reads",
-    ),
-    (
-        Kind::Tardis,
-        "Tardis' CSV: levels and trades without orders, which `outcry serve --market` reads",
-    ),
-    (Kind::NumPy, "a NumPy array, as hftbacktest keeps its data: `outcry serve --market` reads it"),
-    (Kind::Market, "a market in the compact format, which `outcry serve --market` reads"),
-    (Kind::Configuration, "a configuration, which `outcry serve --config` reads"),
-];
 
 /// Prefixes of the headers that Binance's public data has had since 2022.
 const BINANCE_HEADERS: &[&str] = &[
@@ -63,12 +37,6 @@ const BINANCE_HEADERS: &[&str] = &[
 
 /// The number of leading bytes used to detect the kind.
 const DETECTION_BYTES: usize = 4_096;
-
-impl fmt::Display for Kind {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(NAMES.iter().find(|(kind, _)| kind == self).map_or("", |(_, name)| name))
-    }
-}
 
 impl Kind {
     /// Detects the kind from the start of the decompressed file: its first line, or the first bytes if binary.
@@ -194,7 +162,8 @@ mod tests {
 
     #[test]
     fn every_kind_has_a_name_with_what_reads_it() {
-        for (kind, name) in NAMES {
+        for kind in Kind::ALL {
+            let name = kind.as_str();
             assert_eq!(kind.to_string(), *name);
             assert!(name.contains("read") || name.contains("export"), "{name}");
         }

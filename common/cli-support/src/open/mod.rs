@@ -1,6 +1,6 @@
 //! Opens input files that a user names. All files written by other programs are read through this module.
 //!
-//! gzip, zstd and zip are decompressed, a byte order mark is dropped, UTF-16 becomes UTF-8, `~` is the home
+//! gzip, zstd and zip are decompressed, a byte order mark is dropped, UTF-16 with one becomes UTF-8, `~` is the home
 //! folder and `-` is standard input. The format is detected from the first bytes, never from the name. Other
 //! compression formats and folders are rejected with a message that names them and the next step.
 
@@ -11,7 +11,6 @@ mod decode;
 mod file;
 mod kind;
 mod path;
-mod unicode;
 mod variables;
 
 use std::fs::File;

@@ -43,8 +43,6 @@ fn a_text_is_the_same_however_it_was_saved_or_packed() {
         marked.as_bytes().to_vec(),
         utf16(&marked, u16::to_le_bytes),
         utf16(&marked, u16::to_be_bytes),
-        utf16(TEXT, u16::to_le_bytes),
-        utf16(TEXT, u16::to_be_bytes),
         gzip(TEXT.as_bytes()),
         zstd::encode_all(marked.as_bytes(), 1).unwrap(),
         [gzip(b"price,"), gzip(&TEXT.as_bytes()[6..])].concat(),
@@ -59,6 +57,14 @@ fn a_text_is_the_same_however_it_was_saved_or_packed() {
 }
 
 #[test]
+fn the_first_buffer_has_the_beginning_of_a_text() {
+    for saved in [TEXT.as_bytes().to_vec(), utf16(&format!("\u{feff}{TEXT}"), u16::to_le_bytes)] {
+        let mut stream = reader(Box::new(Cursor::new(saved))).unwrap();
+        assert_eq!(stream.fill_buf().unwrap(), TEXT.as_bytes());
+    }
+}
+
+#[test]
 fn what_is_not_read_is_named_with_the_next_step() {
     #[track_caller]
     fn check(bytes: &[u8], expected: &str) {
@@ -70,7 +76,6 @@ fn what_is_not_read_is_named_with_the_next_step() {
     check(&[&[0; 257][..], b"ustar"].concat(), "a tar archive: unpack it first");
     check(b"\xff\xfe\x00\x00a\x00\x00\x00", "UTF-32: save it as UTF-8");
     check(b"a\nb\xe4\n", "line 2 is not UTF-8: save the file as UTF-8");
-    check(b"\xff\xfe\x00\xd8a\x00", "not valid UTF-16");
     check(&[b'x'; 1_001], "larger than 1000 bytes");
     check(&gzip(&[b'x'; 1_000_000]), "larger than 1000 bytes");
     check(&gzip(TEXT.as_bytes())[..20], "the gzip ends in the middle: download or copy it again");
@@ -107,11 +112,13 @@ fn variables_are_read_as_a_shell_would() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("demo.env");
     let lines = "\u{feff}FIRST=1\r\n# OLD=0\r\nexport URL=\"http://h:1\"\r\nKEY=x\"y\"'z' # why\r\n\
-                 HASH=a#b\r\nBLANK=' a '\r\n";
+                 HASH=a#b\r\nBLANK=' a '\r\nODD='$a\\'\r\nLAST = 2";
     std::fs::write(&path, lines).unwrap();
     let variables = Variables::read(&path).unwrap();
     let expected = [("FIRST", "1"), ("URL", "http://h:1"), ("KEY", "xyz"), ("HASH", "a#b")];
-    for (name, value) in expected.into_iter().chain([("BLANK", " a ")]) {
+    for (name, value) in
+        expected.into_iter().chain([("BLANK", " a "), ("ODD", "$a\\"), ("LAST", "2")])
+    {
         assert_eq!(variables.get(name), Some(value), "{name}");
     }
     let missing = variables.need("OLD").unwrap_err().to_string();

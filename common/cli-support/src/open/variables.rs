@@ -36,25 +36,8 @@ fn assignment(line: &str) -> Option<(String, String)> {
     let line = line.strip_prefix("export ").unwrap_or(line);
     let (name, value) = line.split_once('=')?;
     let name = name.trim();
-    (!name.starts_with('#')).then(|| (name.to_owned(), unquoted(value.trim())))
-}
-
-/// Removes quotes at any position: `x"y"'z'` is `xyz`.
-fn unquoted(value: &str) -> String {
-    let (mut text, mut quote, mut before) = (String::new(), None, ' ');
-    let mut characters = value.chars();
-    while let Some(character) = characters.next() {
-        match (quote, character) {
-            (Some(open), _) if open == character => quote = None,
-            (None, '"' | '\'') => quote = Some(character),
-            (None, '#') if before == ' ' => {
-                text.truncate(text.trim_end().len());
-                break;
-            }
-            (None | Some('"'), '\\') => text.extend(characters.next()),
-            _ => text.push(character),
-        }
-        before = character;
+    if name.starts_with('#') {
+        return None;
     }
-    text
+    Some((name.to_owned(), shlex::split(value)?.join(" ")))
 }

@@ -28,6 +28,8 @@ unsafe extern "C" {
     pub(crate) fn clock_gettime(clock: i32, time: &mut Timespec) -> i32;
     pub(crate) fn usleep(microseconds: u32) -> i32;
     pub(crate) fn open(path: *const c_char, flags: i32, ...) -> i32;
+    pub(crate) fn memfd_create(name: *const c_char, flags: u32) -> i32;
+    pub(crate) fn pwrite(file: i32, data: *const u8, length: usize, offset: i64) -> isize;
     pub(crate) fn mmap(
         at: Pointer,
         length: usize,
@@ -77,7 +79,7 @@ pub(crate) unsafe fn with_type_of<F>(_function: F, address: Pointer) -> F {
 pub(crate) unsafe fn fail(reason: &CStr) -> ! {
     dprintf(
         2,
-        c"outcry: --skip-idle cannot control the bot: %s; use --speed or --lockstep\n".as_ptr(),
+        c"outcry: simulated time cannot control the bot: %s; use --speed or --lockstep\n".as_ptr(),
         reason.as_ptr(),
     );
     _exit(125)

@@ -1,4 +1,4 @@
-//! The library that `outcry backtest --skip-idle` preloads into a bot. It replaces the C library's clocks and
+//! The library that `outcry backtest` preloads into a bot. It replaces the C library's clocks and
 //! timeouts with those of a file that the backtest controls (docs/internals/decisions/skip-idle.md).
 //!
 //! Each exported function has the contract of the C function of that name. All may run in a signal handler or in
@@ -10,6 +10,7 @@
 mod c_library;
 mod alarms;
 mod clocks;
+mod cycle_counter;
 mod growing_work;
 mod shared;
 mod socket_timeouts;

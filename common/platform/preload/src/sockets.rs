@@ -1,6 +1,7 @@
 //! Counts the responses that a bot awaits from other servers, such as its database. The backtest cannot see their
 //! work, and would take the bot for idle.
 
+use core::ffi::c_void;
 use core::sync::atomic::AtomicU8;
 use core::sync::atomic::Ordering::SeqCst;
 
@@ -125,24 +126,24 @@ unsafe fn receiving(file: i32, flags: i32, receive: impl Fn() -> isize) -> isize
 macro_rules! track {
     ($($direction:ident $name:ident($($argument:ident: $type:ty),*), $flags:expr;)*) => {$(
         #[unsafe(no_mangle)]
-        unsafe extern "C" fn $name(file: i32, data: Pointer, $($argument: $type),*) -> isize {
+        unsafe extern "C" fn $name(file: i32, $($argument: $type),*) -> isize {
             spinning::end_streak();
-            $direction(file, $flags, || real!($name(file, data, $($argument),*)))
+            $direction(file, $flags, || real!($name(file, $($argument),*)))
         }
     )*};
 }
 
 track! {
-    sending write(length: usize), 0;
-    sending writev(count: i32), 0;
-    sending send(length: usize, flags: i32), flags;
-    sending sendto(length: usize, flags: i32, address: Pointer, address_length: u32), flags;
-    sending sendmsg(flags: i32), flags;
-    receiving read(length: usize), 0;
-    receiving __read_chk(length: usize, size: usize), 0;
-    receiving readv(count: i32), 0;
-    receiving recv(length: usize, flags: i32), flags;
-    receiving __recv_chk(length: usize, size: usize, flags: i32), flags;
-    receiving recvfrom(length: usize, flags: i32, address: Pointer, address_length: Pointer), flags;
-    receiving recvmsg(flags: i32), flags;
+    sending write(data: *const c_void, length: usize), 0;
+    sending writev(data: *const c_void, count: i32), 0;
+    sending send(data: *const c_void, length: usize, flags: i32), flags;
+    sending sendto(data: *const c_void, length: usize, flags: i32, address: Pointer, address_length: u32), flags;
+    sending sendmsg(data: *const c_void, flags: i32), flags;
+    receiving read(data: Pointer, length: usize), 0;
+    receiving __read_chk(data: Pointer, length: usize, size: usize), 0;
+    receiving readv(data: Pointer, count: i32), 0;
+    receiving recv(data: Pointer, length: usize, flags: i32), flags;
+    receiving __recv_chk(data: Pointer, length: usize, size: usize, flags: i32), flags;
+    receiving recvfrom(data: Pointer, length: usize, flags: i32, address: Pointer, address_length: Pointer), flags;
+    receiving recvmsg(data: Pointer, flags: i32), flags;
 }

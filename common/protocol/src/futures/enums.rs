@@ -1,8 +1,6 @@
 //! The enums of futures.
 
 use crate::words::{Side, words};
-use core::fmt;
-use rkyv::{Archive, Deserialize, Serialize};
 
 words! {
     /// An account has one position per contract in one-way mode, and a long and a short one in hedge mode.

@@ -1,11 +1,10 @@
 //! The parts of orders and algo orders on contracts.
 
 use super::enums::PriceMatch;
-use crate::command::OrderRequest;
 use crate::futures::enums::{AlgoKind, OrderSource, PositionSide, WorkingType};
 use crate::ids::{AccountId, AlgoId, InstrumentId};
 use crate::number::{Price, Quantity};
-use crate::request::ClientOrderId;
+use crate::request::{ClientOrderId, OrderRequest};
 use crate::words::{OrderKind, Side, StpMode, TimeInForce};
 use core::ops::RangeInclusive;
 

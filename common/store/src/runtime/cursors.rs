@@ -30,9 +30,9 @@ pub enum CursorKind {
 }
 
 const CURSORS: usize = 6;
-const CUTS_OFFSET: usize = LINE * (CURSORS + 1);
-const FENCE_OFFSET: usize = CUTS_OFFSET + 16;
-const _: () = assert!(CURSORS_FILE.bytes >= CUTS_OFFSET + LINE);
+/// The first two words of this line are unused.
+const FENCE_OFFSET: usize = LINE * (CURSORS + 1) + 16;
+const _: () = assert!(CURSORS_FILE.bytes >= FENCE_OFFSET + 8);
 
 impl CursorKind {
     /// Each cursor, in the order of the file.
@@ -99,12 +99,6 @@ impl Cursors {
         load(&self.map, kind)
     }
 
-    /// Notifies readers that the event log was truncated after this sequence.
-    pub fn record_truncation(&self, last_common: u64) {
-        self.map.word(CUTS_OFFSET + 8).store(last_common, Ordering::Release);
-        self.map.word(CUTS_OFFSET).fetch_add(1, Ordering::Release);
-    }
-
     /// Sets the command at which the exchange is fenced; 0 if it is not. Call it before that command is published.
     pub fn set_fence(&self, sequence: u64) {
         self.map.word(FENCE_OFFSET).store(sequence, Ordering::Release);
@@ -143,14 +137,6 @@ impl CursorsReader {
     /// The command at which the exchange is fenced, if it is.
     pub fn fence(&self) -> Option<u64> {
         Some(self.map.load(FENCE_OFFSET, Ordering::Acquire)).filter(|sequence| *sequence > 0)
-    }
-
-    /// Returns how often the event log was truncated since boot, and the last common sequence of the latest
-    /// truncation.
-    #[cfg(test)]
-    pub(crate) fn truncations(&self) -> (u64, u64) {
-        let count = self.map.load(CUTS_OFFSET, Ordering::Acquire);
-        (count, self.map.load(CUTS_OFFSET + 8, Ordering::Acquire))
     }
 }
 

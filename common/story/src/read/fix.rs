@@ -25,7 +25,7 @@ pub(super) fn parse_update(
         comp_id,
         action,
         responds_to: words.option("responds").map_or(Ok(0), parse_number)?,
-        msg_type: option_name(words, "type")?.unwrap_or(Text::EMPTY),
+        msg_type: name_or_empty(words, "type")?,
         body: Bytes::new(body.as_bytes()).map_err(|error| format!("body: {error}"))?,
     };
     let plain = UpdateFixSession { envelope: Envelope::INTERNAL, update };

@@ -38,13 +38,11 @@ const FIRST: InstrumentId = InstrumentId(1);
 impl StoryParser {
     /// Parses the words after `contract`.
     pub(super) fn parse_contract(words: &mut Words<'_>) -> ParseResult<Command> {
-        let mut named = |key| option_name::<32>(words, key).map(Option::unwrap_or_default);
-        let (insurance, name, index_symbol) =
-            (named("insurance")?, named("name")?, named("index")?);
+        let insurance = name_or_empty(words, "insurance")?;
         let contract = ContractDefinition {
-            name,
-            index_symbol,
-            margin_asset: option_name(words, "margin_asset")?.unwrap_or_default(),
+            name: name_or_empty(words, "name")?,
+            index_symbol: name_or_empty(words, "index")?,
+            margin_asset: name_or_empty(words, "margin_asset")?,
             brackets: parse_brackets(words.option("brackets").unwrap_or_default())?,
             funding_interval_s: number(words, "interval", FUNDING_INTERVAL_S_DEFAULT)?,
             funding_rate: decimal(words, "rate")?.unwrap_or(0),
@@ -194,7 +192,7 @@ impl StoryParser {
         } else if words.take("algo") {
             NewAlgoOrder { envelope, request: self.parse_algo(account, words)? }.into()
         } else if words.take("cancel_algo") {
-            let client_algo_id = option_name(words, "id")?.unwrap_or_default();
+            let client_algo_id = name_or_empty(words, "id")?;
             let algo = if words.0.is_empty() { AlgoId::NONE } else { AlgoId(next_number(words)?) };
             CancelAlgoOrder { envelope, account, algo, client_algo_id }.into()
         } else if words.take("cancel_algos") {
@@ -245,7 +243,7 @@ impl StoryParser {
         let command = ModifyContractOrder {
             envelope: ENVELOPE,
             account,
-            client_order_id: option_name(words, "id")?.unwrap_or_default(),
+            client_order_id: name_or_empty(words, "id")?,
             instrument: self.next_instrument(words, FIRST)?,
             order: next_order(words)?,
             side: next_word(words)?,
@@ -260,10 +258,7 @@ impl StoryParser {
         account: AccountId,
         words: &mut Words<'_>,
     ) -> ParseResult<AlgoRequest> {
-        let client_algo_id = match option_name(words, "id")? {
-            Some(id) => id,
-            None => self.automatic_id()?,
-        };
+        let client_algo_id = self.id_or_automatic(words, "id")?;
         Ok(AlgoRequest {
             account,
             client_algo_id,

@@ -195,14 +195,12 @@ impl StoryParser {
                 SetCommissionAsset { envelope, is_quote }.into()
             }
             "risk" => {
-                let (account, symbol) = (name_or_all(words)?, name_or_all(words)?);
+                let account = name_or(words, "all")?;
+                let symbol = name_or(words, "all")?;
                 SetRiskLimits { envelope, account, symbol, limits: parse_risk(words)? }.into()
             }
             "kill" => {
-                let account = match words.take("venue") {
-                    true => Text::EMPTY,
-                    false => next_name(words)?,
-                };
+                let account = name_or(words, "venue")?;
                 SetKillSwitch { envelope, account, engaged: next_switch(words)? }.into()
             }
             "bnb_burn" => {
@@ -271,6 +269,10 @@ impl StoryParser {
                 let complete_until = Stamp(key_number(words, "until", 0)?);
                 epoch::Promote { envelope, epoch, cause, complete_until }.into()
             }
+            "skip_all_ids" => {
+                SkipAllIds { envelope, complete_until: Stamp(key_number(words, "until", 0)?) }
+                    .into()
+            }
             "tick" => Tick { envelope }.into(),
             "join" => GatewayJoined { envelope, nonce: key_number(words, "nonce", 1)? }.into(),
             "instrument" => {
@@ -284,19 +286,14 @@ impl StoryParser {
             "account" => {
                 let name = next_name(words)?;
                 let trade_group = key_number(words, "group", 0)?;
-                let permissions = match words.take("may") {
-                    true => next_set(words, ACCOUNT_PERMISSIONS)? as u8,
-                    false => account_permission::ALL,
-                };
+                let permissions =
+                    next_permissions(words, ACCOUNT_PERMISSIONS, account_permission::ALL)?;
                 DefineAccount { envelope, name, trade_group, permissions }.into()
             }
             "key" => {
                 let (account, key) = (next_name(words)?, next_name(words)?);
                 let kind = next_word(words)?;
-                let permissions = match words.take("may") {
-                    true => next_set(words, KEY_PERMISSIONS)? as u8,
-                    false => key_permission::ALL,
-                };
+                let permissions = next_permissions(words, KEY_PERMISSIONS, key_permission::ALL)?;
                 let material = parse_material(words)?;
                 AddKey { envelope, account, key, kind, permissions, material }.into()
             }
@@ -305,7 +302,11 @@ impl StoryParser {
                 let scope = next_word(words)?;
                 let has_name = words.peek() != "maker";
                 let name = if has_name { next_name(words)? } else { Text::EMPTY };
-                let (maker, taker) = (key_rate(words, "maker")?, key_rate(words, "taker")?);
+                let (maker, taker) = if words.take("none") {
+                    (COMMISSION_RATE_NONE, COMMISSION_RATE_NONE)
+                } else {
+                    (key_rate(words, "maker")?, key_rate(words, "taker")?)
+                };
                 SetFees { envelope, scope, name, maker, taker }.into()
             }
             "limit" => {
@@ -356,6 +357,11 @@ impl StoryParser {
         Ok(Transfer { envelope, transfer, account, asset, direction, amount }.into())
     }
 
+    /// The id after `key=`, or a generated one.
+    fn id_or_automatic(&mut self, words: &mut Words<'_>, key: &str) -> ParseResult<ClientOrderId> {
+        words.option(key).map_or_else(|| self.automatic_id(), name)
+    }
+
     fn automatic_id<const N: usize>(&mut self) -> ParseResult<Text<N>> {
         self.automatic += 1;
         name(&format!("{AUTOMATIC}{}", self.automatic))
@@ -375,16 +381,16 @@ impl StoryParser {
             "cancel" => {
                 words.take("cancel");
                 let restrictions = take_restrictions(words);
-                let id = words.option("id").map(name).transpose()?;
-                let cancel_id = words.option("as").map(name).transpose()?;
+                let id = option_name(words, "id")?;
+                let cancel_id = option_name(words, "as")?;
                 let instrument = self.next_instrument(words, InstrumentId(1))?;
                 if words.take("list") {
                     return Ok(CancelOrderList {
                         envelope,
                         account,
                         instrument,
-                        list_client_order_id: option_name(words, "list")?.unwrap_or(Text::EMPTY),
-                        list: next_list(words)?,
+                        list_client_order_id: name_or_empty(words, "list")?,
+                        list: next_id(words, 'L')?.map_or(OrderListId::NONE, OrderListId),
                         cancel_client_order_id: cancel_id.unwrap_or(Text::EMPTY),
                     }
                     .into());
@@ -411,11 +417,8 @@ impl StoryParser {
             }
             verb @ ("amend" | "modify") => {
                 words.take(verb);
-                let client_order_id = option_name(words, "id")?.unwrap_or(Text::EMPTY);
-                let new_client_order_id = match option_name(words, "as")? {
-                    Some(id) => id,
-                    None => self.automatic_id()?,
-                };
+                let client_order_id = name_or_empty(words, "id")?;
+                let new_client_order_id = self.id_or_automatic(words, "as")?;
                 let conditions =
                     if verb == "modify" { trading_days::take_conditions(words)? } else { None };
                 let instrument = self.next_instrument(words, InstrumentId(1))?;
@@ -480,9 +483,8 @@ impl StoryParser {
                         false => CancelReplaceMode::StopOnFailure,
                     },
                     restrictions: take_restrictions(words),
-                    cancel_original_client_order_id: option_name(words, "id")?
-                        .unwrap_or(Text::EMPTY),
-                    cancel_client_order_id: option_name(words, "as")?.unwrap_or(Text::EMPTY),
+                    cancel_original_client_order_id: name_or_empty(words, "id")?,
+                    cancel_client_order_id: name_or_empty(words, "as")?,
                     cancel_order: next_order(words)?,
                     request,
                 };
@@ -512,10 +514,7 @@ impl StoryParser {
 
     fn parse_list(&mut self, account: AccountId, words: &mut Words<'_>) -> ParseResult<Command> {
         let kind = next_word(words)?;
-        let list_client_order_id = match option_name(words, "list")? {
-            Some(id) => id,
-            None => self.automatic_id()?,
-        };
+        let list_client_order_id = self.id_or_automatic(words, "list")?;
         let instrument = self.next_instrument(words, InstrumentId(1))?;
         let mut orders = [ListedOrder::EMPTY; LISTED_ORDERS_MAX];
         let mut entries = orders.iter_mut();
@@ -574,14 +573,8 @@ impl StoryParser {
         words: &mut Words<'_>,
     ) -> ParseResult<(OrderRequest, OrderTerms)> {
         let terms = parse_terms(words)?;
-        let client_order_id = match option_name(words, "id")? {
-            Some(id) => id,
-            None => self.automatic_id()?,
-        };
-        let stp_mode = match words.option("stp") {
-            Some(mode) => parse_word(mode)?,
-            None => StpMode::None,
-        };
+        let client_order_id = self.id_or_automatic(words, "id")?;
+        let stp_mode = words.option("stp").map_or(Ok(StpMode::None), parse_word)?;
         let (strategy_id, strategy_type) = match words.option("strategy") {
             Some(both) => {
                 let (id, kind) = both.split_once('/').ok_or("strategy=ID/TYPE")?;

@@ -171,8 +171,11 @@ pub(super) fn parse_second(text: &str) -> ParseResult<u32> {
     second.ok_or_else(|| format!("`{text}` is not a time of day such as 09:30:00"))
 }
 
-pub(super) fn name_or_all<const N: usize>(words: &mut Words<'_>) -> ParseResult<Text<N>> {
-    if words.take("all") { Ok(Text::EMPTY) } else { next_name(words) }
+pub(super) fn name_or<const N: usize>(
+    words: &mut Words<'_>,
+    keyword: &str,
+) -> ParseResult<Text<N>> {
+    if words.take(keyword) { Ok(Text::EMPTY) } else { next_name(words) }
 }
 
 pub(super) fn parse_definition(

@@ -24,7 +24,7 @@ pub(super) fn is_day_line(words: &Words<'_>) -> bool {
 pub(super) fn parse_day_line(words: &mut Words<'_>) -> ParseResult<Command> {
     let envelope = Envelope::INTERNAL;
     if words.take("end") {
-        let symbol = if words.take("all") { Text::EMPTY } else { next_name(words)? };
+        let symbol = name_or(words, "all")?;
         return Ok(
             EndTradingDay { envelope, symbol, date: parse_day(words.next("a date")?)? }.into()
         );
@@ -64,7 +64,7 @@ pub(super) fn take_details(words: &mut Words<'_>) -> ParseResult<Option<OrderDet
     Ok(Some(OrderDetails {
         expire_date: words.option("until").map_or(Ok(0), parse_day)?,
         short_sale: words.option("mark").map_or(Ok(ShortSale::None), parse_word)?,
-        customer_account: option_name(words, "customer")?.unwrap_or_default(),
+        customer_account: name_or_empty(words, "customer")?,
     }))
 }
 

@@ -99,6 +99,14 @@ pub(super) fn option_name<const N: usize>(
     words.option(key).map(name).transpose()
 }
 
+/// The name after `key=`, or the empty name.
+pub(super) fn name_or_empty<const N: usize>(
+    words: &mut Words<'_>,
+    key: &str,
+) -> ParseResult<Text<N>> {
+    Ok(option_name(words, key)?.unwrap_or(Text::EMPTY))
+}
+
 /// A protocol enum that can be parsed from a word.
 pub(super) trait Word: Copy + 'static {
     fn parse_text(text: &str) -> Option<Self>;
@@ -129,26 +137,16 @@ pub(super) fn take_restrictions(words: &mut Words<'_>) -> CancelRestrictions {
     }
 }
 
-/// `#ID`, or none.
-pub(super) fn next_order(words: &mut Words<'_>) -> ParseResult<OrderId> {
-    match words.peek().strip_prefix('#') {
-        Some(id) => {
-            words.next("an order")?;
-            parse_number(id).map(OrderId)
-        }
-        None => Ok(OrderId::NONE),
-    }
+/// The number of `#ID` or `LID`, if the next word has that prefix.
+pub(super) fn next_id(words: &mut Words<'_>, prefix: char) -> ParseResult<Option<u64>> {
+    let Some(id) = words.peek().strip_prefix(prefix) else { return Ok(None) };
+    words.next("an id")?;
+    parse_number(id).map(Some)
 }
 
-/// `LID`, or none.
-pub(super) fn next_list(words: &mut Words<'_>) -> ParseResult<OrderListId> {
-    match words.peek().strip_prefix('L') {
-        Some(id) => {
-            words.next("a list")?;
-            parse_number(id).map(OrderListId)
-        }
-        None => Ok(OrderListId::NONE),
-    }
+/// `#ID`, or none.
+pub(super) fn next_order(words: &mut Words<'_>) -> ParseResult<OrderId> {
+    Ok(next_id(words, '#')?.map_or(OrderId::NONE, OrderId))
 }
 
 pub(super) fn parse_number<N: std::str::FromStr>(text: &str) -> ParseResult<N> {
@@ -190,8 +188,13 @@ pub(super) fn parse_set(text: &str, words: &[(u32, &str)]) -> ParseResult<u32> {
     bits.reduce(|set, bit| Ok(set? | bit?)).unwrap_or(Ok(0))
 }
 
-pub(super) fn next_set(words: &mut Words<'_>, known: &[(u32, &str)]) -> ParseResult<u32> {
-    parse_set(words.next("a set")?, known)
+/// The set after `may`, or `all` if that word does not follow.
+pub(super) fn next_permissions(
+    words: &mut Words<'_>,
+    known: &[(u32, &str)],
+    all: u8,
+) -> ParseResult<u8> {
+    if words.take("may") { Ok(parse_set(words.next("a set")?, known)? as u8) } else { Ok(all) }
 }
 
 /// Parses a decimal into units of 10^-8, including values too large for a valid command.

@@ -6,7 +6,7 @@ use protocol::*;
 use std::fmt::{self, Write};
 
 use super::settings::*;
-use super::values::{rate, short, word};
+use super::values::{lower, rate, short, write_nonzero};
 use super::wording::{CommandFormatter, Form};
 use crate::words::*;
 use protocol::text::OneLine;
@@ -34,11 +34,14 @@ impl CommandFormatter<'_> {
             }
             Command::RemoveKey(it) => write!(out, "remove {}", self.named(&it.key)),
             Command::SetFees(it) => {
-                let scope = it.scope.as_str().to_ascii_lowercase();
+                let scope = lower(it.scope);
                 let name = match it.scope {
                     FeeScope::Venue if it.name.is_empty() => String::new(),
                     _ => format!(" {}", self.named(&it.name)),
                 };
+                if !name.is_empty() && [it.maker, it.taker] == [COMMISSION_RATE_NONE; 2] {
+                    return write!(out, "fees {scope}{name} none");
+                }
                 write!(out, "fees {scope}{name} maker {} taker {}", rate(it.maker), rate(it.taker))
             }
             Command::SetRateLimit(it) => {
@@ -56,6 +59,7 @@ impl CommandFormatter<'_> {
             Command::Fence(fence) => {
                 write!(out, "fence epoch {} for {}", fence.epoch, fence.successor)
             }
+            Command::SkipAllIds(skip) => write!(out, "skip_all_ids until {}", skip.complete_until),
             Command::Promote(promote) => {
                 write!(out, "promote {} epoch {}", promote.cause, promote.epoch)?;
                 write!(out, " until {}", promote.complete_until)
@@ -79,13 +83,6 @@ impl CommandFormatter<'_> {
             Command::DefineAsset(define) => {
                 write!(out, "define asset {}", self.named(&define.name))
             }
-            Command::SetMirror(_)
-            | Command::UpdateMirror(_)
-            | Command::WithdrawMirror(_)
-            | Command::PlayTrades(_)
-            | Command::SkipTradeIds(_)
-            | Command::SetSourcePosition(_)
-            | Command::MoveClock(_) => self.write_mirror_command(command, out),
             Command::TimedFixLogon(logon) => {
                 self.write_fix_update(&logon.plain.update, out)?;
                 write!(out, " sent={}", logon.sent.0)
@@ -115,16 +112,9 @@ impl CommandFormatter<'_> {
                 write!(out, "day limit {} ", rate(set.price_limit))?;
                 out.write_str(&self.command_line(&set.plain.into()))
             }
-            Command::EndTradingDay(end) if end.symbol.is_empty() => {
-                write!(out, "day end all {}", date::day_text(end.date.into()))
-            }
             Command::EndTradingDay(end) => {
-                write!(
-                    out,
-                    "day end {} {}",
-                    self.named(&end.symbol),
-                    date::day_text(end.date.into())
-                )
+                let day = date::day_text(end.date.into());
+                write!(out, "day end {} {day}", self.or_all(&end.symbol))
             }
             Command::SetPhase(set) => {
                 write!(out, "day phase {} {}", self.named(&set.symbol), set.phase)
@@ -180,7 +170,7 @@ impl CommandFormatter<'_> {
                 )?;
                 write!(out, " as {}", self.named(&it.transfer))
             }
-            _ => self.write_order_command(command, out),
+            _ => self.write_mirror_command(command, out),
         }
     }
 
@@ -191,7 +181,11 @@ impl CommandFormatter<'_> {
         line
     }
 
-    fn write_order_command(&self, command: &Command, out: &mut impl Write) -> fmt::Result {
+    pub(super) fn write_order_command(
+        &self,
+        command: &Command,
+        out: &mut impl Write,
+    ) -> fmt::Result {
         match command {
             Command::NewOrder(it) => {
                 write!(out, "{} ", self.account(it.request.account))?;
@@ -207,18 +201,12 @@ impl CommandFormatter<'_> {
             }
             Command::NewOrderList(it) => self.write_list(it, out),
             Command::CancelOrderList(it) => {
-                let at = self.at(it.instrument);
-                write!(out, "{} cancel{at} list", self.account(it.account))?;
+                write!(out, "{} list", self.start(it.account, "cancel", it.instrument))?;
                 if it.list != OrderListId::NONE {
                     write!(out, " L{}", it.list)?;
                 }
-                if !it.list_client_order_id.is_empty() {
-                    write!(out, " list={}", self.named(&it.list_client_order_id))?;
-                }
-                match it.cancel_client_order_id.is_empty() {
-                    true => Ok(()),
-                    false => write!(out, " as={}", self.named(&it.cancel_client_order_id)),
-                }
+                self.write_name("list", &it.list_client_order_id, out)?;
+                self.write_name("as", &it.cancel_client_order_id, out)
             }
             Command::CancelProtectedOrders(cancel) => {
                 let account = self.account_or_all(cancel.account);
@@ -236,30 +224,22 @@ impl CommandFormatter<'_> {
                 }
             }
             Command::CancelOrder(it) => {
-                write!(
-                    out,
-                    "{} cancel{} #{}",
-                    self.account(it.account),
-                    self.at(it.instrument),
-                    it.order
-                )?;
+                write!(out, "{} #{}", self.start(it.account, "cancel", it.instrument), it.order)?;
                 write_restrictions(it.restrictions, out)
             }
             Command::CancelNamedOrder(it) => {
-                write!(out, "{} cancel{}", self.account(it.account), self.at(it.instrument))?;
+                out.write_str(&self.start(it.account, "cancel", it.instrument))?;
                 self.write_named(it.order, &it.client_order_id, out)?;
                 write!(out, " as={}", self.named(&it.cancel_client_order_id))?;
                 write_restrictions(it.restrictions, out)
             }
             Command::CancelAllOrders(it) => {
-                write!(out, "{} cancel{} all", self.account(it.account), self.at(it.instrument))
+                write!(out, "{} all", self.start(it.account, "cancel", it.instrument))
             }
             Command::CancelReplace(it) => {
                 write!(out, "{} replace", self.account(it.request.account))?;
                 self.write_named(it.cancel_order, &it.cancel_original_client_order_id, out)?;
-                if !it.cancel_client_order_id.is_empty() {
-                    write!(out, " as={}", self.named(&it.cancel_client_order_id))?;
-                }
+                self.write_name("as", &it.cancel_client_order_id, out)?;
                 write_restrictions(it.restrictions, out)?;
                 if it.mode == CancelReplaceMode::AllowFailure {
                     out.write_str(" allow_failure")?;
@@ -268,24 +248,18 @@ impl CommandFormatter<'_> {
                 self.write_request(&it.request, &it.terms, out)
             }
             Command::AmendOrder(it) => {
-                write!(out, "{} amend{}", self.account(it.account), self.at(it.instrument))?;
+                out.write_str(&self.start(it.account, "amend", it.instrument))?;
                 self.write_named(it.order, &it.client_order_id, out)?;
                 write!(out, " to {} as={}", short(it.quantity), self.named(&it.new_client_order_id))
             }
             Command::ModifyOrder(it) => {
-                write!(out, "{} modify{}", self.account(it.account), self.at(it.instrument))?;
+                out.write_str(&self.start(it.account, "modify", it.instrument))?;
                 self.write_named(it.order, &it.client_order_id, out)?;
                 write!(out, " to {} @ {}", short(it.quantity), short(it.price))?;
                 write!(out, " as={}", self.named(&it.new_client_order_id))
             }
             Command::ReplaceOrder(it) => {
-                write!(
-                    out,
-                    "{} move{} #{}",
-                    self.account(it.account),
-                    self.at(it.instrument),
-                    it.order
-                )?;
+                write!(out, "{} #{}", self.start(it.account, "move", it.instrument), it.order)?;
                 write!(out, " to {} @ {}", short(it.quantity), short(it.price))
             }
             _ => self.write_futures_command(command, out),
@@ -295,7 +269,7 @@ impl CommandFormatter<'_> {
     /// `alice oco sell … / sell … list=id`: orders in the order of the command.
     fn write_list(&self, command: &NewOrderList, out: &mut impl Write) -> fmt::Result {
         let NewOrderList { account, instrument, kind, orders, .. } = command;
-        let kind = kind.as_str().to_ascii_lowercase();
+        let kind = lower(kind);
         write!(out, "{} {kind}{}", self.account(*account), self.at(*instrument))?;
         let used = orders.iter().rposition(|it| *it != ListedOrder::EMPTY).map_or(0, |at| at + 1);
         for (at, ListedOrder { request, terms }) in orders[..used].iter().enumerate() {
@@ -309,10 +283,7 @@ impl CommandFormatter<'_> {
             };
             self.write_request_at(request, terms, &symbol, out)?;
         }
-        match self.leaves_out(&command.list_client_order_id) {
-            true => Ok(()),
-            false => write!(out, " list={}", self.named(&command.list_client_order_id)),
-        }
+        self.write_id("list", &command.list_client_order_id, out)
     }
 
     pub(super) fn write_request(
@@ -334,9 +305,9 @@ impl CommandFormatter<'_> {
     ) -> fmt::Result {
         let OrderRequest { kind, side, quantity, price, stop_price, .. } = *request;
         if kind != OrderKind::Limit {
-            write!(out, "{} ", kind.as_str().to_ascii_lowercase())?;
+            write!(out, "{} ", lower(kind))?;
         }
-        write!(out, "{}{symbol} ", word(side))?;
+        write!(out, "{}{symbol} ", lower(side))?;
         if request.quantity_unit == QuantityUnit::Quote {
             out.write_str("quote ")?;
         }
@@ -348,19 +319,16 @@ impl CommandFormatter<'_> {
             write!(out, " stop {}", short(stop_price))?;
         }
         if request.time_in_force != TimeInForce::Gtc {
-            write!(out, " {}", request.time_in_force.as_str().to_ascii_lowercase())?;
+            write!(out, " {}", lower(request.time_in_force))?;
         }
         if request.stp_mode != StpMode::None {
-            write!(out, " stp={}", request.stp_mode.as_str().to_ascii_lowercase())?;
+            write!(out, " stp={}", lower(request.stp_mode))?;
         }
         if (request.strategy_id, request.strategy_type) != (0, 0) {
             write!(out, " strategy={}/{}", request.strategy_id, request.strategy_type)?;
         }
         write_terms(terms, out)?;
-        match self.leaves_out(&request.client_order_id) {
-            true => Ok(()),
-            false => write!(out, " id={}", self.named(&request.client_order_id)),
-        }
+        self.write_id("id", &request.client_order_id, out)
     }
 
     pub(super) fn write_named(
@@ -372,10 +340,7 @@ impl CommandFormatter<'_> {
         if order != OrderId::NONE {
             write!(out, " #{order}")?;
         }
-        match id.is_empty() {
-            true => Ok(()),
-            false => write!(out, " id={}", self.named(id)),
-        }
+        self.write_name("id", id, out)
     }
 
     /// The short form omits the material; the parser then uses its default secret.
@@ -389,12 +354,8 @@ impl CommandFormatter<'_> {
 }
 
 fn write_terms(terms: &OrderTerms, out: &mut impl Write) -> fmt::Result {
-    if !terms.iceberg.is_zero() {
-        write!(out, " iceberg={}", short(terms.iceberg))?;
-    }
-    if terms.trailing_delta != 0 {
-        write!(out, " trailing={}", terms.trailing_delta)?;
-    }
+    write_nonzero(" iceberg=", terms.iceberg, out)?;
+    write_nonzero(" trailing=", terms.trailing_delta, out)?;
     if (terms.peg, terms.peg_level) == (PegPrice::None, 0) {
         return Ok(());
     }
@@ -404,11 +365,7 @@ fn write_terms(terms: &OrderTerms, out: &mut impl Write) -> fmt::Result {
         PegPrice::Market => "market",
     };
     write!(out, " peg={peg}")?;
-    if terms.peg_level == 0 { Ok(()) } else { write!(out, "+{}", terms.peg_level) }
-}
-
-pub(super) fn write_pegged(price: Price, out: &mut impl Write) -> fmt::Result {
-    if price.is_zero() { Ok(()) } else { write!(out, ", pegged at {}", short(price)) }
+    write_nonzero("+", terms.peg_level, out)
 }
 
 pub(super) fn write_restrictions(
@@ -417,6 +374,6 @@ pub(super) fn write_restrictions(
 ) -> fmt::Result {
     match restrictions {
         CancelRestrictions::None => Ok(()),
-        _ => write!(out, " {}", restrictions.as_str().to_ascii_lowercase()),
+        _ => write!(out, " {}", lower(restrictions)),
     }
 }

@@ -3,6 +3,7 @@
 use protocol::fix_session::FixSessionUpdate;
 use std::fmt::{self, Write};
 
+use super::values::write_nonzero;
 use super::wording::CommandFormatter;
 use crate::words::quoted;
 
@@ -14,12 +15,8 @@ impl CommandFormatter<'_> {
     ) -> fmt::Result {
         let (account, comp_id) = (self.account(update.account), self.named(&update.comp_id));
         write!(out, "fix {} {account} {comp_id}", update.action)?;
-        if !update.msg_type.is_empty() {
-            write!(out, " type={}", self.named(&update.msg_type))?;
-        }
-        if update.responds_to != 0 {
-            write!(out, " responds={}", update.responds_to)?;
-        }
+        self.write_name("type", &update.msg_type, out)?;
+        write_nonzero(" responds=", update.responds_to, out)?;
         match update.body.as_bytes() {
             [] => Ok(()),
             body => write!(out, " body={}", quoted(&String::from_utf8_lossy(body))),

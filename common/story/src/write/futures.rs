@@ -7,7 +7,7 @@ use protocol::*;
 use std::fmt::{self, Write};
 
 use super::settings::on_or_off;
-use super::values::{rate, short, word};
+use super::values::{lower, rate, short, write_nonzero};
 use super::wording::CommandFormatter;
 use crate::words::FUNDING_INTERVAL_S_DEFAULT;
 
@@ -17,8 +17,6 @@ impl CommandFormatter<'_> {
         command: &Command,
         out: &mut impl Write,
     ) -> fmt::Result {
-        // The account's name and the verb, then the symbol.
-        let start = |account, verb, id| format!("{} {verb}{}", self.account(account), self.at(id));
         match command {
             Command::DefineContract(it) => {
                 out.write_str("contract ")?;
@@ -28,12 +26,12 @@ impl CommandFormatter<'_> {
             }
             Command::SetContractPrices(it) => {
                 write!(out, "futures prices{} {}", self.at(it.instrument), it.mode)?;
-                write_price("mark", it.mark, out)?;
-                write_price("index", it.index, out)?;
+                write_nonzero(" mark=", it.mark, out)?;
+                write_nonzero(" index=", it.index, out)?;
                 if it.has_funding_rate {
                     write!(out, " rate={}", funding_rate(it.funding_rate))?;
                 }
-                write_number("next", it.next_funding.0, out)
+                write_nonzero(" next=", it.next_funding.0, out)
             }
             Command::SettleFunding(it) => {
                 write!(
@@ -42,16 +40,16 @@ impl CommandFormatter<'_> {
                     self.at(it.instrument),
                     funding_rate(it.rate)
                 )?;
-                write_price("mark", it.mark, out)?;
-                write_number("time", it.time.0, out)
+                write_nonzero(" mark=", it.mark, out)?;
+                write_nonzero(" time=", it.time.0, out)
             }
             Command::SetPosition(it) => self.write_set_position(it, out),
             Command::SetLeverage(it) => {
-                write!(out, "{} {}", start(it.account, "leverage", it.instrument), it.leverage)
+                write!(out, "{} {}", self.start(it.account, "leverage", it.instrument), it.leverage)
             }
             Command::SetMarginType(it) => {
-                let start = start(it.account, "margin_type", it.instrument);
-                write!(out, "{start} {}", lower(it.margin_type.as_str()))
+                let start = self.start(it.account, "margin_type", it.instrument);
+                write!(out, "{start} {}", lower(it.margin_type))
             }
             Command::SetPositionMode(it) => {
                 write!(out, "{} hedge_mode {}", self.account(it.account), on_or_off(it.is_hedged))
@@ -60,7 +58,7 @@ impl CommandFormatter<'_> {
                 write!(
                     out,
                     "{} {}",
-                    start(it.account, "add_margin", it.instrument),
+                    self.start(it.account, "add_margin", it.instrument),
                     short(it.amount)
                 )?;
                 write_position_side(it.position_side, out)
@@ -76,9 +74,9 @@ impl CommandFormatter<'_> {
                 write_flags(&[(it.is_reduce_only, "reduce_only"), (it.dry_run, "dry")], out)
             }
             Command::ModifyContractOrder(it) => {
-                out.write_str(&start(it.account, "reprice", it.instrument))?;
+                out.write_str(&self.start(it.account, "reprice", it.instrument))?;
                 self.write_named(it.order, &it.client_order_id, out)?;
-                write!(out, " {} {} @ {}", word(it.side), short(it.quantity), short(it.price))
+                write!(out, " {} {} @ {}", lower(it.side), short(it.quantity), short(it.price))
             }
             Command::NewAlgoOrder(it) => {
                 write!(out, "{} algo ", self.account(it.request.account))?;
@@ -92,13 +90,13 @@ impl CommandFormatter<'_> {
                 self.write_named(OrderId::NONE, &it.client_algo_id, out)
             }
             Command::CancelAllAlgoOrders(it) => {
-                out.write_str(&start(it.account, "cancel_algos", it.instrument))
+                out.write_str(&self.start(it.account, "cancel_algos", it.instrument))
             }
             Command::SetCountdown(it) => {
                 write!(
                     out,
                     "{} {}ms",
-                    start(it.account, "countdown", it.instrument),
+                    self.start(it.account, "countdown", it.instrument),
                     it.duration_ms
                 )
             }
@@ -109,7 +107,7 @@ impl CommandFormatter<'_> {
                     self.holder(it.account, it.instrument),
                     short(it.quantity)
                 )?;
-                write_price("price", it.price, out)?;
+                write_nonzero(" price=", it.price, out)?;
                 write_position_side(it.position_side, out)
             }
             Command::RestorePosition(it) => self.write_restore(it, out),
@@ -138,7 +136,7 @@ impl CommandFormatter<'_> {
         match command {
             Command::ContractOrderWithOptions(it) => write_options(it.options, it.is_restored, out),
             Command::AlgoOrderWithOptions(it) => {
-                write_price("extreme", it.extreme, out)?;
+                write_nonzero(" extreme=", it.extreme, out)?;
                 write_options(it.options, it.is_restored, out)
             }
             &Command::ModificationWithOptions(it @ ModificationWithOptions { price_match, .. }) => {
@@ -162,38 +160,32 @@ impl CommandFormatter<'_> {
             let comma = if at == 0 { "" } else { "," };
             write!(out, "{comma}{}:{}:{}", short(it.cap), rate(it.rate), it.leverage)?;
         }
-        if !contract.index_symbol.is_empty() {
-            write!(out, " index={}", self.named(&contract.index_symbol))?;
-        }
+        self.write_name("index", &contract.index_symbol, out)?;
         if contract.funding_interval_s != FUNDING_INTERVAL_S_DEFAULT {
             write!(out, " interval={}", contract.funding_interval_s)?;
         }
-        if contract.funding_rate != 0 {
-            write!(out, " rate={}", funding_rate(contract.funding_rate))?;
-        }
-        write_price("liquidation_fee", Price(contract.liquidation_fee.into()), out)?;
-        write_price("take_bound", Price(contract.take_bound.into()), out)
+        write_nonzero(" rate=", Amount(contract.funding_rate.into()), out)?;
+        write_nonzero(" liquidation_fee=", Price(contract.liquidation_fee.into()), out)?;
+        write_nonzero(" take_bound=", Price(contract.take_bound.into()), out)
     }
 
     fn write_set_position(&self, it: &SetPosition, out: &mut impl Write) -> fmt::Result {
-        write!(out, "futures position {}{}", self.account(it.account), self.at(it.instrument))?;
+        write!(out, "futures position {}", self.holder(it.account, it.instrument))?;
         write!(out, " {} cost {}", short(it.quantity), short(it.cost))?;
         write_position_side(it.position_side, out)?;
-        write_number("leverage", it.leverage.into(), out)?;
+        write_nonzero(" leverage=", it.leverage, out)?;
         if it.has_margin_type {
-            write!(out, " margin={}", lower(it.margin_type.as_str()))?;
+            write!(out, " margin={}", lower(it.margin_type))?;
         }
         if it.has_wallet { write!(out, " wallet={}", short(it.wallet)) } else { Ok(()) }
     }
 
     fn write_algo(&self, it: &AlgoRequest, out: &mut impl Write) -> fmt::Result {
-        write!(out, "{} {}{}", lower(it.kind.as_str()), word(it.side), self.at(it.instrument))?;
+        write!(out, "{} {}{}", lower(it.kind), lower(it.side), self.at(it.instrument))?;
         write!(out, " {}", short(it.quantity))?;
-        if !it.price.is_zero() {
-            write!(out, " @ {}", short(it.price))?;
-        }
-        write_price("trigger", it.trigger_price, out)?;
-        write_number("callback", it.callback_rate.into(), out)?;
+        write_nonzero(" @ ", it.price, out)?;
+        write_nonzero(" trigger=", it.trigger_price, out)?;
+        write_nonzero(" callback=", it.callback_rate, out)?;
         write_position_side(it.position_side, out)?;
         let flags = [
             (it.working_type == WorkingType::MarkPrice, "on_mark"),
@@ -206,12 +198,9 @@ impl CommandFormatter<'_> {
         ];
         write_flags(&flags, out)?;
         if it.stp_mode != StpMode::None {
-            write!(out, " stp={}", lower(it.stp_mode.as_str()))?;
+            write!(out, " stp={}", lower(it.stp_mode))?;
         }
-        match self.leaves_out(&it.client_algo_id) {
-            true => Ok(()),
-            false => write!(out, " id={}", self.named(&it.client_algo_id)),
-        }
+        self.write_id("id", &it.client_algo_id, out)
     }
 
     /// Writes the events about contracts and about the settings of accounts.
@@ -238,7 +227,7 @@ impl CommandFormatter<'_> {
                     self.holder(it.account, it.instrument),
                     it.leverage
                 )?;
-                write!(out, " {}", lower(it.margin_type.as_str()))
+                write!(out, " {}", lower(it.margin_type))
             }
             Event::PositionModeSet(it) => {
                 write!(out, "hedge_mode {} {}", self.account(it.account), on_or_off(it.is_hedged))
@@ -297,7 +286,7 @@ impl CommandFormatter<'_> {
                 self.write_algo(&it.request, out)
             }
             Event::AlgoChanged(it) => {
-                write!(out, "algo {} {}", it.algo, lower(it.status.as_str()))?;
+                write!(out, "algo {} {}", it.algo, lower(it.status))?;
                 match it.status {
                     AlgoStatus::Rejected => write!(out, ": {}", it.reason),
                     _ if it.order != OrderId::NONE => write!(out, " with #{}", it.order),
@@ -306,7 +295,7 @@ impl CommandFormatter<'_> {
             }
             Event::PositionTakenOver(it) => {
                 write!(out, "takeover{} ${} of #{}", self.at(it.instrument), it.trade, it.order)?;
-                write!(out, " {} {} @ {}", word(it.side), short(it.quantity), short(it.price))?;
+                write!(out, " {} {} @ {}", lower(it.side), short(it.quantity), short(it.price))?;
                 write!(out, " by {}", self.account(it.insurance))
             }
             _ => self.write_mirror_event(event, out),
@@ -318,13 +307,9 @@ impl CommandFormatter<'_> {
         write!(out, "position {}", self.holder(it.account, it.instrument))?;
         write_position_side(it.position_side, out)?;
         write!(out, " {} cost {}", short(quantity), short(cost))?;
-        if !wallet.is_zero() {
-            write!(out, " wallet {}", short(wallet))?;
-        }
+        write_nonzero(" wallet ", wallet, out)?;
         write!(out, " ({})", it.cause)?;
-        if !it.realised.is_zero() {
-            write!(out, ", realised {}", short(it.realised))?;
-        }
+        write_nonzero(", realised ", it.realised, out)?;
         match it.payment.0.signum() {
             0 => Ok(()),
             1 => write!(out, ", received {}", short(it.payment)),
@@ -335,7 +320,7 @@ impl CommandFormatter<'_> {
     fn write_liquidation(&self, it: &LiquidationBegan, out: &mut impl Write) -> fmt::Result {
         write!(out, "liquidation {}", self.holder(it.account, it.instrument))?;
         write_position_side(it.position_side, out)?;
-        write!(out, " {} {}", short(it.quantity), lower(it.margin_type.as_str()))?;
+        write!(out, " {} {}", short(it.quantity), lower(it.margin_type))?;
         write!(out, " at mark {}: equity {}", short(it.mark), short(it.equity))?;
         write!(out, ", maintenance margin {}", short(it.maintenance_margin))?;
         write!(out, ", limit {}", short(it.price))
@@ -347,10 +332,6 @@ impl CommandFormatter<'_> {
     }
 }
 
-fn lower(word: &str) -> String {
-    word.to_ascii_lowercase()
-}
-
 fn funding_rate(rate: i64) -> String {
     short(Amount(rate.into()))
 }
@@ -358,7 +339,7 @@ fn funding_rate(rate: i64) -> String {
 fn write_position_side(side: PositionSide, out: &mut impl Write) -> fmt::Result {
     match side {
         PositionSide::Both => Ok(()),
-        _ => write!(out, " position={}", lower(side.as_str())),
+        _ => write!(out, " position={}", lower(side)),
     }
 }
 
@@ -367,20 +348,10 @@ fn write_flags(flags: &[(bool, &str)], out: &mut impl Write) -> fmt::Result {
     flags.iter().filter(|(is_set, _)| *is_set).try_for_each(|(_, word)| write!(out, " {word}"))
 }
 
-/// Writes nothing for 0.
-fn write_price(key: &str, price: Price, out: &mut impl Write) -> fmt::Result {
-    if price.is_zero() { Ok(()) } else { write!(out, " {key}={}", short(price)) }
-}
-
-/// Writes nothing for 0.
-fn write_number(key: &str, number: u64, out: &mut impl Write) -> fmt::Result {
-    if number == 0 { Ok(()) } else { write!(out, " {key}={number}") }
-}
-
 fn write_options(options: ContractOptions, is_restored: bool, out: &mut impl Write) -> fmt::Result {
-    write_number("good_till", options.good_till_s, out)?;
+    write_nonzero(" good_till=", options.good_till_s, out)?;
     if options.price_match != PriceMatch::None {
-        write!(out, " match={}", lower(options.price_match.as_str()))?;
+        write!(out, " match={}", lower(options.price_match))?;
     }
     write_flags(&[(options.ends_with_position, "with_position"), (is_restored, "restored")], out)
 }

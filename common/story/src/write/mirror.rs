@@ -5,7 +5,7 @@ use protocol::synthetic::{BookShape, SourcePoint};
 use protocol::*;
 use std::fmt::{self, Write};
 
-use super::values::short;
+use super::values::{lower, short, write_nonzero};
 use super::wording::CommandFormatter;
 use crate::words::quoted;
 
@@ -34,11 +34,8 @@ impl CommandFormatter<'_> {
                 out.write_str(if it.is_first { "" } else { " ..." })?;
                 for change in it.used() {
                     out.write_str(if change.is_trade { " traded " } else { " " })?;
-                    write_source_entry(
-                        (change.side, change.price, change.order),
-                        change.quantity,
-                        out,
-                    )?;
+                    write_source_entry(change.side, change.quantity, change.price, out)?;
+                    write_nonzero(" order ", change.order, out)?;
                 }
                 out.write_str(if it.is_last { "" } else { " ..." })
             }
@@ -59,7 +56,7 @@ impl CommandFormatter<'_> {
                 write!(out, "mirror {} skips {}", self.symbol(it.instrument), it.count)
             }
             Command::MoveClock(it) => write_movement(&it.movement, out),
-            _ => Ok(()),
+            _ => self.write_order_command(command, out),
         }
     }
 
@@ -82,14 +79,15 @@ impl CommandFormatter<'_> {
             }
             Event::ImpactChanged(it) => {
                 write!(out, "impact{} ", self.at(it.instrument))?;
-                write_source_entry((it.side, it.price, it.order), it.taken, out)?;
+                write_source_entry(it.side, it.taken, it.price, out)?;
+                write_nonzero(" order ", it.order, out)?;
                 write!(out, ", before {}", short(it.taken_before))
             }
             Event::SourceTraded(it) => {
                 write!(out, "source trades{}", self.at(it.instrument))?;
                 it.each().try_for_each(|(_, trade)| {
                     write!(out, " ${} ", trade.trade)?;
-                    write_source_entry((trade.taker_side, trade.price, 0), trade.quantity, out)
+                    write_source_entry(trade.taker_side, trade.quantity, trade.price, out)
                 })
             }
             Event::SyntheticBookSet(it) => {
@@ -97,7 +95,7 @@ impl CommandFormatter<'_> {
                 Side::ALL.iter().try_for_each(|&side| match it.book.levels(side).next() {
                     Some((price, quantity)) => {
                         out.write_str(" ")?;
-                        write_source_entry((side, price, 0), quantity, out)
+                        write_source_entry(side, quantity, price, out)
                     }
                     None => out.write_str(" empty"),
                 })
@@ -127,26 +125,23 @@ fn write_policy(it: &MirrorPolicy, out: &mut impl Write) -> fmt::Result {
 }
 
 fn write_source_entry(
-    entry: (Side, Price, u64),
+    side: Side,
     quantity: Quantity,
+    price: Price,
     out: &mut impl Write,
 ) -> fmt::Result {
-    let side = entry.0.as_str().to_ascii_lowercase();
-    write!(out, "{side} {} @ {}", short(quantity), short(entry.1))?;
-    if entry.2 == 0 { Ok(()) } else { write!(out, " order {}", entry.2) }
+    write!(out, "{} {} @ {}", lower(side), short(quantity), short(price))
 }
 
 fn write_point(it: &SourcePoint, out: &mut impl Write) -> fmt::Result {
     out.write_str(if it.is_continuous { " moves " } else { " jumps " })?;
     out.write_str(if it.is_trade { "traded " } else { "" })?;
-    write_source_entry((it.taker, it.price, 0), it.quantity, out)?;
-    if it.stamp == Stamp(0) { Ok(()) } else { write!(out, " time {}", it.stamp.0) }
+    write_source_entry(it.taker, it.quantity, it.price, out)?;
+    write_nonzero(" time ", it.stamp.0, out)
 }
 
 fn write_movement(it: &ClockMove, out: &mut impl Write) -> fmt::Result {
     write!(out, "clock {}", it.action)?;
-    if it.speed != 0 {
-        write!(out, " speed={}", short(Price(it.speed)))?;
-    }
+    write_nonzero(" speed=", Price(it.speed), out)?;
     if it.until == Stamp::NEVER { Ok(()) } else { write!(out, " until {}", it.until.0) }
 }

@@ -9,7 +9,6 @@ mod commands;
 mod fix;
 mod futures;
 mod mirror;
-mod names;
 mod recorder;
 mod settings;
 mod short_sales;
@@ -19,15 +18,14 @@ mod wording;
 
 use protocol::command::OrderTerms;
 use protocol::event::*;
+use protocol::names::Names;
 use protocol::*;
 use std::fmt::{self, Write};
 
 use crate::words::*;
-use commands::*;
-use names::Names;
 use protocol::text::OneLine;
 use settings::*;
-use values::{rate, short, word};
+use values::{lower, rate, short, write_nonzero};
 use wording::{CommandFormatter, Form};
 
 pub use recorder::StoryRecorder;
@@ -48,15 +46,15 @@ impl Story {
     }
 
     /// For a story that begins in the middle of a log.
-    pub fn with_names(known: protocol::names::Names) -> Story {
-        Story { names: Names { known }, responded: false }
+    pub fn with_names(names: Names) -> Story {
+        Story { names, responded: false }
     }
 
     /// Writes an event as a line without a newline. Writes nothing for the events that only delimit a command.
     /// Consequences, which follow the response, begin with `then`.
     pub fn write(&mut self, event: &Event, out: &mut impl Write) -> fmt::Result {
         let out = &mut OneLine(out);
-        self.names.known.learn(event);
+        self.names.learn(event);
         match event {
             Event::CommandBegan(_) => self.responded = false,
             Event::CommandAnswered(_) => self.responded = true,
@@ -65,69 +63,7 @@ impl Story {
             }
             _ => {}
         }
-        match event {
-            Event::CommandBegan(_) | Event::CommandAnswered(_) => Ok(()),
-            Event::CommandRefused(it) => match it.part {
-                CommandPart::Whole => write!(out, "refused: {}", it.reason),
-                part => write!(out, "refused {part}: {}", it.reason),
-            },
-            Event::StateHashed(it) => write!(out, "state {:016x}", it.state_hash),
-            Event::GatewayAdmitted(it) => {
-                write!(out, "slot {}.{} joined for the {}. time", it.node, it.slot, it.incarnation)
-            }
-            Event::OrderAccepted(_)
-            | Event::OrderTriggered(_)
-            | Event::OrderFilled(_)
-            | Event::OrderClosed(_)
-            | Event::OrderAmended(_)
-            | Event::OrderRenamed(_)
-            | Event::OrderReplaced(_)
-            | Event::ReplacementRejected(_)
-            | Event::OrderTested(_) => self.write_order_event(event, out),
-            Event::OrderAcceptedWithTerms(_)
-            | Event::OrderListAccepted(_)
-            | Event::OrderListDone(_)
-            | Event::OrderActivated(_)
-            | Event::OrderPegged(_)
-            | Event::OrderRefused(_)
-            | Event::TrailingStarted(_)
-            | Event::IcebergRefilled(_) => self.write_terms_event(event, out),
-            Event::IndicativeChanged(_)
-            | Event::AuctionUncrossed(_)
-            | Event::TradingInterrupted(_) => self.write_auction_event(event, out),
-            Event::MatchPrevented(it) => self.write_prevented(it, out),
-            Event::Trade(it) => self.write_trade(it, out),
-            Event::BookChanged(it) => {
-                write!(
-                    out,
-                    "book{} {} {}",
-                    self.names.at(it.instrument),
-                    word(it.side),
-                    short(it.price)
-                )?;
-                match it.orders {
-                    0 => write!(out, " empty"),
-                    1 => write!(out, " has {} in 1 order", short(it.quantity)),
-                    orders => write!(out, " has {} in {orders} orders", short(it.quantity)),
-                }
-            }
-            Event::BalanceChanged(it) => {
-                let (account, asset) = (self.names.account(it.account), self.names.asset(it.asset));
-                write!(out, "balance {account} {} {asset}", short(it.free))?;
-                match it.locked.is_zero() {
-                    true => Ok(()),
-                    false => write!(out, " and {} locked", short(it.locked)),
-                }
-            }
-            Event::MarginRatesSet(_)
-            | Event::LendingTermsSet(_)
-            | Event::LoanChanged(_)
-            | Event::BorrowFeeCharged(_)
-            | Event::MarginCalled(_)
-            | Event::BuyInSet(_)
-            | Event::BuyInEnded(_) => short_sales::write_event(event, &self.names, out),
-            _ => self.write_venue_event(event, out),
-        }
+        self.wording(Form::Short).write_event(event, out)
     }
 
     /// Returns the line of an event; empty for the events that only delimit a command.
@@ -143,7 +79,60 @@ impl Story {
         self.wording(Form::Short).command_line(command)
     }
 
-    fn write_venue_event(&mut self, event: &Event, out: &mut impl Write) -> fmt::Result {
+    fn wording(&self, form: Form) -> CommandFormatter<'_> {
+        CommandFormatter { names: &self.names, form }
+    }
+}
+
+impl CommandFormatter<'_> {
+    fn write_event(&self, event: &Event, out: &mut impl Write) -> fmt::Result {
+        match event {
+            Event::CommandBegan(_) | Event::CommandAnswered(_) => Ok(()),
+            Event::CommandRefused(it) => match it.part {
+                CommandPart::Whole => write!(out, "refused: {}", it.reason),
+                part => write!(out, "refused {part}: {}", it.reason),
+            },
+            Event::StateHashed(it) => write!(out, "state {:016x}", it.state_hash),
+            Event::GatewayAdmitted(it) => {
+                write!(out, "slot {}.{} joined for the {}. time", it.node, it.slot, it.incarnation)
+            }
+            Event::MatchPrevented(it) => self.write_prevented(it, out),
+            Event::Trade(it) => self.write_trade(it, out),
+            Event::BookChanged(it) => {
+                write!(
+                    out,
+                    "book{} {} {}",
+                    self.at(it.instrument),
+                    lower(it.side),
+                    short(it.price)
+                )?;
+                match it.orders {
+                    0 => write!(out, " empty"),
+                    1 => write!(out, " has {} in 1 order", short(it.quantity)),
+                    orders => write!(out, " has {} in {orders} orders", short(it.quantity)),
+                }
+            }
+            Event::BalanceChanged(it) => {
+                let account = self.account(it.account);
+                let asset = self.asset(it.asset);
+                write!(out, "balance {account} {} {asset}", short(it.free))?;
+                match it.locked.is_zero() {
+                    true => Ok(()),
+                    false => write!(out, " and {} locked", short(it.locked)),
+                }
+            }
+            Event::MarginRatesSet(_)
+            | Event::LendingTermsSet(_)
+            | Event::LoanChanged(_)
+            | Event::BorrowFeeCharged(_)
+            | Event::MarginCalled(_)
+            | Event::BuyInSet(_)
+            | Event::BuyInEnded(_) => short_sales::write_event(event, self, out),
+            _ => self.write_order_event(event, out),
+        }
+    }
+
+    fn write_venue_event(&self, event: &Event, out: &mut impl Write) -> fmt::Result {
         match event {
             Event::Fenced(fenced) => write!(out, "fenced for epoch {}", fenced.successor),
             Event::Promoted(promoted) => {
@@ -151,11 +140,9 @@ impl Story {
             }
             Event::RulesSet(it) => write!(out, "rules {} stand", it.rules),
             Event::AssetDefined(it) => write!(out, "asset {}", it.name),
-            Event::InstrumentDefined(it) => {
-                self.wording(Form::Short).write_definition(&it.definition, out)
-            }
+            Event::InstrumentDefined(it) => self.write_definition(&it.definition, out),
             Event::InstrumentStatusSet(it) => {
-                write!(out, "status {} {}", self.names.symbol(it.instrument), it.status)
+                write!(out, "status {} {}", self.symbol(it.instrument), it.status)
             }
             Event::AccountDefined(it) => {
                 write!(out, "account {}", it.name)?;
@@ -163,22 +150,25 @@ impl Story {
             }
             Event::KeyAdded(it) => {
                 let KeyAdded { account, key, kind, permissions, .. } = **it;
-                write!(out, "key {} {key} {kind}", self.names.account(account))?;
+                write!(out, "key {} {key} {kind}", self.account(account))?;
                 write_set(out, " may", permissions.into(), KEY_PERMISSIONS)
             }
             Event::KeyRemoved(it) => {
-                write!(out, "key {} {} removed", self.names.account(it.account), it.key)
+                write!(out, "key {} {} removed", self.account(it.account), it.key)
             }
             Event::FeesSet(it) => {
                 match it.scope {
                     FeeScope::Venue => write!(out, "fees venue"),
                     FeeScope::Instrument => {
-                        write!(out, "fees instrument {}", self.names.symbol(it.instrument))
+                        write!(out, "fees instrument {}", self.symbol(it.instrument))
                     }
                     FeeScope::Account => {
-                        write!(out, "fees account {}", self.names.account(it.account))
+                        write!(out, "fees account {}", self.account(it.account))
                     }
                 }?;
+                if it.is_removal() {
+                    return write!(out, " none");
+                }
                 write!(out, " maker {} taker {}", rate(it.maker), rate(it.taker))
             }
             Event::RateLimitSet(it) => {
@@ -189,22 +179,22 @@ impl Story {
             Event::IdempotencyWindowSet(it) => write!(out, "names kept {}s", it.window_s),
             Event::ConfigurationRecorded(it) => write!(out, "configuration item {}", it.item),
             Event::BnbBurnSet(it) => {
-                let account = self.names.account(it.account);
+                let account = self.account(it.account);
                 write!(out, "bnb_burn {account} {}", on_or_off(it.is_enabled))
             }
             Event::DelistingScheduled(it) => {
-                write!(out, "delist {}", self.names.symbol(it.instrument))?;
+                write!(out, "delist {}", self.symbol(it.instrument))?;
                 write_delisting(it.at, out)
             }
             Event::InstrumentDelisted(it) => {
-                write!(out, "delisted {}", self.names.symbol(it.instrument))
+                write!(out, "delisted {}", self.symbol(it.instrument))
             }
             Event::SyntheticHistorySet(it) => {
-                write!(out, "history {}", self.names.symbol(it.instrument))?;
+                write!(out, "history {}", self.symbol(it.instrument))?;
                 write_history(&it.history, out)
             }
             Event::PriceModelSet(set) => {
-                write!(out, "model {}", self.names.symbol(set.instrument))?;
+                write!(out, "model {}", self.symbol(set.instrument))?;
                 write_price_model(&set.model, out)?;
                 if set.history.is_none() {
                     return Ok(());
@@ -214,73 +204,72 @@ impl Story {
             Event::RiskLimitsSet(it) => {
                 let symbol = match it.instrument {
                     InstrumentId::NONE => "all".into(),
-                    id => self.names.symbol(id),
+                    id => self.symbol(id),
                 };
-                write!(out, "risk {} {symbol}", self.names.account_or_all(it.account))?;
+                write!(out, "risk {} {symbol}", self.account_or_all(it.account))?;
                 write_risk_limits(&it.limits, out)
             }
             Event::KillSwitchSet(it) => {
                 let of = match it.account {
                     AccountId::NONE => "venue".into(),
-                    id => self.names.account(id),
+                    id => self.account(id),
                 };
                 write!(out, "kill {of} {}", on_or_off(it.engaged))
             }
             Event::TradingRulesSet(it) => {
-                write!(out, "rules {}", self.names.symbol(it.instrument))?;
+                write!(out, "rules {}", self.symbol(it.instrument))?;
                 write_trading_rules(&it.rules, out)
             }
             Event::TradingCalendarSet(set) => {
-                write!(out, "hours {}", self.names.symbol(set.instrument))?;
+                write!(out, "hours {}", self.symbol(set.instrument))?;
                 write_trading_calendar(&set.calendar, out)
             }
             Event::TradingDaySet(set) => {
-                write!(out, "day {}", self.names.symbol(set.instrument))?;
+                write!(out, "day {}", self.symbol(set.instrument))?;
                 trading_days::write_day(&set.day, out)
             }
             Event::TradingDayEnded(ended) => {
-                write!(out, "ended {}", self.names.symbol(ended.instrument))?;
+                write!(out, "ended {}", self.symbol(ended.instrument))?;
                 trading_days::write_day_prices(&ended.prices, out)
             }
             Event::OrderDetailsSet(set) => {
                 write!(out, "order #{}", set.order)?;
-                self.wording(Form::Short).write_details(&set.details, out)
+                self.write_details(&set.details, out)
             }
             Event::OrderDetailsChanged(changed) => {
                 write!(out, "changed #{}", changed.order)?;
-                self.wording(Form::Short).write_details(&changed.details, out)?;
+                self.write_details(&changed.details, out)?;
                 trading_days::write_conditions(changed.stop_price, changed.time_in_force, out)
             }
             Event::CommissionAssetSet(set) => out.write_str(commission_asset(set.is_quote)),
             Event::CalendarSet(it) => {
-                write!(out, "calendar {}", self.names.symbol(it.instrument))?;
+                write!(out, "calendar {}", self.symbol(it.instrument))?;
                 write_calendar(&it.entries, out)
             }
             Event::TransferExecuted(it) => {
-                let (account, asset) = (self.names.account(it.account), self.names.asset(it.asset));
-                let what = it.direction.as_str().to_ascii_lowercase();
+                let account = self.account(it.account);
+                let asset = self.asset(it.asset);
+                let what = lower(it.direction);
                 write!(out, "{what} {account} {} {asset}", short(it.amount))
             }
-            Event::FixSessionUpdated(it) => {
-                self.wording(Form::Short).write_fix_update(&it.update, out)
-            }
-            _ => self.wording(Form::Short).write_futures_event(event, out),
+            Event::FixSessionUpdated(it) => self.write_fix_update(&it.update, out),
+            _ => self.write_futures_event(event, out),
         }
     }
 
     fn write_order_event(&self, event: &Event, out: &mut impl Write) -> fmt::Result {
         match event {
             Event::OrderAccepted(it) => {
-                write!(out, "accepted #{} {} ", it.order, self.names.account(it.request.account))?;
-                self.wording(Form::Short).write_request(&it.request, &OrderTerms::NONE, out)
+                write!(out, "accepted #{} {} ", it.order, self.account(it.request.account))?;
+                self.write_request(&it.request, &OrderTerms::NONE, out)
             }
             Event::ReplacementRejected(it) => {
-                write!(out, "rejected replacement {} ", self.names.account(it.request.account))?;
-                self.wording(Form::Short).write_request(&it.request, &it.terms, out)
+                write!(out, "rejected replacement {} ", self.account(it.request.account))?;
+                self.write_request(&it.request, &it.terms, out)
             }
             Event::OrderTriggered(it) => write!(out, "triggered #{}", it.order),
             Event::OrderTested(it) => {
-                write!(out, "would be accepted{}", self.names.at(it.instrument))
+                write!(out, "would be accepted{}", self.at(it.instrument))
             }
             Event::OrderAmended(it) => {
                 write!(out, "amended #{} from {}", it.order, short(it.quantity_before))?;
@@ -312,7 +301,7 @@ impl Story {
                 match it.commission.is_zero() {
                     true => Ok(()),
                     false => {
-                        let asset = self.names.asset(it.commission_asset);
+                        let asset = self.asset(it.commission_asset);
                         write!(out, ", commission {} {asset}", short(it.commission))
                     }
                 }
@@ -329,29 +318,28 @@ impl Story {
                     write!(out, ", executed {}", short(it.cumulative_quantity))?;
                     write!(out, " for {}", short(it.cumulative_quote))?;
                 }
-                if !it.prevented_quantity.is_zero() {
-                    write!(out, ", prevented {}", short(it.prevented_quantity))?;
-                }
+                write_nonzero(", prevented ", it.prevented_quantity, out)?;
                 match it.cancel_client_order_id.is_empty() {
                     true => Ok(()),
                     false => write!(out, ", by {}", it.cancel_client_order_id),
                 }
             }
-            _ => Ok(()),
+            _ => self.write_terms_event(event, out),
         }
     }
 
     fn write_terms_event(&self, event: &Event, out: &mut impl Write) -> fmt::Result {
         match event {
             Event::OrderAcceptedWithTerms(it) => {
-                write!(out, "accepted #{} {} ", it.order, self.names.account(it.request.account))?;
-                self.wording(Form::Short).write_request(&it.request, &it.terms, out)?;
-                write_pegged(it.pegged_price, out)?;
+                write!(out, "accepted #{} {} ", it.order, self.account(it.request.account))?;
+                self.write_request(&it.request, &it.terms, out)?;
+                write_nonzero(", pegged at ", it.pegged_price, out)?;
                 out.write_str(if it.is_pending { ", pending" } else { "" })
             }
             Event::OrderListAccepted(it) => {
-                let kind = it.kind.as_str().to_ascii_lowercase();
-                let (account, at) = (self.names.account(it.account), self.names.at(it.instrument));
+                let kind = lower(it.kind);
+                let account = self.account(it.account);
+                let at = self.at(it.instrument);
                 write!(out, "list L{} {account} {kind}{at} of", it.list)?;
                 for order in it.orders.iter().filter(|order| **order != OrderId::NONE) {
                     write!(out, " #{order}")?;
@@ -364,7 +352,7 @@ impl Story {
             Event::OrderListDone(it) => write!(out, "list L{} done", it.list),
             Event::OrderActivated(it) => {
                 write!(out, "activated #{} with {}", it.order, short(it.quantity))?;
-                write_pegged(it.pegged_price, out)
+                write_nonzero(", pegged at ", it.pegged_price, out)
             }
             Event::OrderPegged(it) => write!(out, "pegged #{} at {}", it.order, short(it.price)),
             Event::OrderRefused(it) => write!(out, "refused #{}: {}", it.order, it.reason),
@@ -374,53 +362,44 @@ impl Story {
             Event::IcebergRefilled(it) => {
                 write!(out, "refilled #{} shows {}", it.order, short(it.quantity))
             }
-            _ => Ok(()),
+            _ => self.write_auction_event(event, out),
         }
     }
 
     fn write_auction_event(&self, event: &Event, out: &mut impl Write) -> fmt::Result {
         match event {
             Event::IndicativeChanged(it) => {
-                write!(out, "auction{} would trade ", self.names.at(it.instrument))?;
+                write!(out, "auction{} would trade ", self.at(it.instrument))?;
                 if it.price.is_zero() {
                     return out.write_str("nothing");
                 }
                 write!(out, "{} @ {}", short(it.quantity), short(it.price))?;
                 if !it.surplus.is_zero() {
-                    write!(out, ", surplus {} {}", word(it.surplus_side), short(it.surplus))?;
+                    write!(out, ", surplus {} {}", lower(it.surplus_side), short(it.surplus))?;
                 }
-                match it.reference.is_zero() {
-                    true => Ok(()),
-                    false => write!(out, ", last {}", short(it.reference)),
-                }
+                write_nonzero(", last ", it.reference, out)
             }
             Event::AuctionUncrossed(it) => {
-                write!(out, "uncrossed{} ", self.names.at(it.instrument))?;
+                write!(out, "uncrossed{} ", self.at(it.instrument))?;
                 match it.price.is_zero() {
                     true => out.write_str("nothing"),
                     false => write!(out, "{} @ {}", short(it.quantity), short(it.price)),
                 }
             }
             Event::TradingInterrupted(it) => {
-                write!(out, "interrupted{} at {}", self.names.at(it.instrument), short(it.price))?;
+                write!(out, "interrupted{} at {}", self.at(it.instrument), short(it.price))?;
                 write!(out, ", average {}, until ", short(it.reference))?;
                 write_second(it.until.0 / SECOND_NS % DAY_S, out)
             }
-            _ => Ok(()),
+            _ => self.write_venue_event(event, out),
         }
     }
 
     fn write_trade(&self, trade: &Trade, out: &mut impl Write) -> fmt::Result {
         let Trade { instrument, trade: id, quantity, price, quote, .. } = *trade;
-        write!(
-            out,
-            "trade{} ${id} {} @ {}",
-            self.names.at(instrument),
-            short(quantity),
-            short(price)
-        )?;
+        write!(out, "trade{} ${id} {} @ {}", self.at(instrument), short(quantity), short(price))?;
         write!(out, " for {} maker #{}", short(quote), trade.maker_order)?;
-        write!(out, " taker #{} {}", trade.taker_order, word(trade.taker_side))?;
+        write!(out, " taker #{} {}", trade.taker_order, lower(trade.taker_side))?;
         match trade.aggregate.0 == id.0 {
             true => Ok(()),
             false => write!(out, " aggregate {}", trade.aggregate),
@@ -428,7 +407,7 @@ impl Story {
     }
 
     fn write_prevented(&self, it: &MatchPrevented, out: &mut impl Write) -> fmt::Result {
-        let at = self.names.at(it.instrument);
+        let at = self.at(it.instrument);
         write!(out, "prevented{at} match {} {}", it.prevented_match.0, it.mode)?;
         write!(out, " @ {}", short(it.price))?;
         for (role, order, last, total) in [
@@ -440,13 +419,6 @@ impl Story {
                 write!(out, " ({} in all)", short(total))?;
             }
         }
-        match it.trade_group {
-            0 => Ok(()),
-            group => write!(out, " in group {group}"),
-        }
-    }
-
-    fn wording(&self, form: Form) -> CommandFormatter<'_> {
-        CommandFormatter { names: &self.names, form }
+        write_nonzero(" in group ", it.trade_group, out)
     }
 }

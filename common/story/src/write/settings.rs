@@ -6,38 +6,25 @@ use protocol::instrument::{InstrumentDefinition, LotSize, PriceFilter, filter};
 use protocol::*;
 use std::fmt::{self, Write};
 
-use super::values::{short, units};
+use super::values::{short, units, write_nonzero};
 use super::wording::{CommandFormatter, Form};
 use crate::words::*;
 
 pub(super) fn write_venue_limits(limits: &VenueLimits, out: &mut impl Write) -> fmt::Result {
     write!(out, "open_orders_max {}", limits.open_orders_max)?;
-    for (name, max) in [
-        ("algo_orders_max", limits.algo_orders_max),
-        ("iceberg_orders_max", limits.iceberg_orders_max),
-        ("order_lists_max", limits.order_lists_max),
-    ] {
-        if max != 0 {
-            write!(out, " {name} {max}")?;
-        }
-    }
-    Ok(())
+    write_nonzero(" algo_orders_max ", limits.algo_orders_max, out)?;
+    write_nonzero(" iceberg_orders_max ", limits.iceberg_orders_max, out)?;
+    write_nonzero(" order_lists_max ", limits.order_lists_max, out)
 }
 
 pub(super) fn write_risk_limits(limits: &RiskLimits, out: &mut impl Write) -> fmt::Result {
     if *limits == RiskLimits::default() {
         return out.write_str(" none");
     }
-    if !limits.order_notional_max.is_zero() {
-        write!(out, " notional {}", short(limits.order_notional_max))?;
-    }
-    if limits.open_orders_max != 0 {
-        write!(out, " orders {}", limits.open_orders_max)?;
-    }
-    if !limits.day_quantity_max.is_zero() {
-        write!(out, " day {}", short(limits.day_quantity_max))?;
-    }
-    if limits.collar == 0 { Ok(()) } else { write!(out, " collar {}", units(limits.collar)) }
+    write_nonzero(" notional ", limits.order_notional_max, out)?;
+    write_nonzero(" orders ", limits.open_orders_max, out)?;
+    write_nonzero(" day ", limits.day_quantity_max, out)?;
+    write_nonzero(" collar ", Price(limits.collar), out)
 }
 
 /// Writes `range DOWN..UP`, separately for bids and asks if they differ.
@@ -53,15 +40,9 @@ pub(super) fn write_trading_rules(rules: &TradingRules, out: &mut impl Write) ->
             write!(out, ",{}..{}", units(ask.0), units(ask.1))?;
         }
     }
-    if !rules.external_reference.is_zero() {
-        write!(out, " reference {}", short(rules.external_reference))?;
-    }
-    if rules.volatility_band != 0 {
-        write!(out, " band {}", units(rules.volatility_band))?;
-    }
-    if rules.volatility_minutes != 0 {
-        write!(out, " over {}", rules.volatility_minutes)?;
-    }
+    write_nonzero(" reference ", rules.external_reference, out)?;
+    write_nonzero(" band ", Price(rules.volatility_band), out)?;
+    write_nonzero(" over ", rules.volatility_minutes, out)?;
     if rules.volatility_auction_s != 0 {
         write!(out, " auction {}s", rules.volatility_auction_s)?;
     }
@@ -150,9 +131,7 @@ pub(super) fn write_account_settings(
     permissions: u8,
     out: &mut impl Write,
 ) -> fmt::Result {
-    if group != 0 {
-        write!(out, " group {group}")?;
-    }
+    write_nonzero(" group ", group, out)?;
     match permissions {
         account_permission::ALL => Ok(()),
         _ => write_set(out, " may", permissions.into(), ACCOUNT_PERMISSIONS),
@@ -185,9 +164,7 @@ impl CommandFormatter<'_> {
             write!(out, " status {}", definition.status)?;
         }
         write_permitted(definition, &open, out)?;
-        if !definition.reference_price.is_zero() {
-            write!(out, " reference {}", short(definition.reference_price))?;
-        }
+        write_nonzero(" reference ", definition.reference_price, out)?;
         if definition.base_precision != open.base_precision {
             write!(out, " precision {}", definition.base_precision)?;
         }
@@ -264,7 +241,7 @@ fn write_all_filters(filters: &Filters, out: &mut impl Write) -> fmt::Result {
 
 /// Returns the filters that have a value, whether enabled or not.
 fn held_filters(filters: &Filters) -> u32 {
-    let none = Filters::NONE;
+    let none = Filters::default();
     let held = [
         (filter::PRICE, filters.price != none.price),
         (filter::PERCENT_PRICE, filters.percent_price != none.percent_price),
@@ -350,10 +327,7 @@ pub(super) fn write_filters(filters: &Filters, out: &mut impl Write) -> fmt::Res
         }
     }
     // Bits that no filter has.
-    match filters.present & !filter::KNOWN {
-        0 => Ok(()),
-        others => write!(out, " filters {others}"),
-    }
+    write_nonzero(" filters ", filters.present & !filter::KNOWN, out)
 }
 
 /// ` name min..max/step`, without what is 0.
@@ -366,7 +340,7 @@ pub(super) fn write_grid(
 ) -> fmt::Result {
     let bound = |bound: u64| if bound == 0 { String::new() } else { units(bound) };
     write!(out, "{name} {}..{}", bound(min), bound(max))?;
-    if step == 0 { Ok(()) } else { write!(out, "/{}", units(step)) }
+    write_nonzero("/", Price(step), out)
 }
 
 /// The suffix of a filter that also applies to market orders.

@@ -5,8 +5,8 @@ use protocol::short_sales::{LendingTerms, LoanCause, MarginRates};
 use protocol::{Event, OrderId, Quantity};
 use std::fmt::{self, Display, Write};
 
-use super::names::Names;
 use super::values::{rate, short};
+use super::wording::CommandFormatter;
 
 pub(super) fn write_rates(rates: &MarginRates, out: &mut impl Write) -> fmt::Result {
     write!(out, "lending margin initial {}", rate(rates.initial))?;
@@ -25,7 +25,11 @@ pub(super) fn write_terms(
     Ok(())
 }
 
-pub(super) fn write_event(event: &Event, names: &Names, out: &mut impl Write) -> fmt::Result {
+pub(super) fn write_event(
+    event: &Event,
+    names: &CommandFormatter<'_>,
+    out: &mut impl Write,
+) -> fmt::Result {
     match event {
         Event::MarginRatesSet(set) => write_rates(&set.rates, out),
         Event::LendingTermsSet(set) => write_terms(names.symbol(set.instrument), &set.terms, out),
@@ -45,7 +49,8 @@ pub(super) fn write_event(event: &Event, names: &Names, out: &mut impl Write) ->
             write!(out, ", {} days from {}", fee.days, day_text(fee.date.into()))
         }
         Event::MarginCalled(call) => {
-            write!(out, "margin call {} has {}", names.account(call.account), short(call.equity))?;
+            let what = if call.is_met() { "margin call met" } else { "margin call" };
+            write!(out, "{what} {} has {}", names.account(call.account), short(call.equity))?;
             write!(out, " of {} {}", short(call.required), names.asset(call.asset))
         }
         Event::BuyInSet(buy_in) => {

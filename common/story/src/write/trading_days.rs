@@ -6,7 +6,7 @@ use protocol::trading_day::{DayPrices, TradingDay};
 use protocol::{Price, ShortSale, TimeInForce};
 use std::fmt::{self, Write};
 
-use super::values::units;
+use super::values::{lower, units, write_nonzero};
 use super::wording::CommandFormatter;
 
 impl CommandFormatter<'_> {
@@ -20,12 +20,9 @@ impl CommandFormatter<'_> {
             write!(out, " until={}", day_text(details.expire_date.into()))?;
         }
         if details.short_sale != ShortSale::None {
-            write!(out, " mark={}", details.short_sale.as_str().to_ascii_lowercase())?;
+            write!(out, " mark={}", lower(details.short_sale))?;
         }
-        if !details.customer_account.is_empty() {
-            write!(out, " customer={}", self.named(&details.customer_account))?;
-        }
-        Ok(())
+        self.write_name("customer", &details.customer_account, out)
     }
 }
 
@@ -34,10 +31,8 @@ pub(super) fn write_conditions(
     time_in_force: TimeInForce,
     out: &mut impl Write,
 ) -> fmt::Result {
-    if !stop_price.is_zero() {
-        write!(out, " stop={}", units(stop_price.0))?;
-    }
-    write!(out, " lasts={}", time_in_force.as_str().to_ascii_lowercase())
+    write_nonzero(" stop=", stop_price, out)?;
+    write!(out, " lasts={}", lower(time_in_force))
 }
 
 pub(super) fn write_day(day: &TradingDay, out: &mut impl Write) -> fmt::Result {
@@ -54,10 +49,6 @@ pub(super) fn write_day(day: &TradingDay, out: &mut impl Write) -> fmt::Result {
 
 pub(super) fn write_day_prices(prices: &DayPrices, out: &mut impl Write) -> fmt::Result {
     write!(out, " {}", day_text(prices.date.into()))?;
-    for (name, price) in [("open", prices.open), ("close", prices.close)] {
-        if !price.is_zero() {
-            write!(out, " {name} {}", units(price.0))?;
-        }
-    }
-    Ok(())
+    write_nonzero(" open ", prices.open, out)?;
+    write_nonzero(" close ", prices.close, out)
 }

@@ -29,7 +29,8 @@ impl Verifier {
     pub(super) fn new(trusted: Vec<CertificateDer<'static>>) -> Result<Verifier, Error> {
         let mut roots = RootCertStore { roots: webpki_roots::TLS_SERVER_ROOTS.to_vec() };
         roots.add_parsable_certificates(trusted.iter().cloned());
-        let standard = WebPkiServerVerifier::builder(Arc::new(roots)).build();
+        let standard =
+            WebPkiServerVerifier::builder_with_provider(Arc::new(roots), crate::provider()).build();
         let standard =
             standard.map_err(|it| Error::new("root certificates".as_ref(), it.to_string()));
         Ok(Verifier { standard: standard?, trusted })
@@ -44,7 +45,7 @@ fn verify_trusted(
     now: UnixTime,
 ) -> Result<ServerCertVerified, rustls::Error> {
     let parsed = Certificate::from_der(certificate).map_err(|_| CertificateError::BadEncoding)?;
-    let validity = parsed.tbs_certificate.validity;
+    let validity = parsed.tbs_certificate().validity();
     if now.as_secs() < validity.not_before.to_unix_duration().as_secs() {
         return Err(CertificateError::NotValidYet.into());
     }
@@ -62,7 +63,7 @@ fn explain(error: &CertificateError, certificate: &[u8], name: &ServerName<'_>) 
     };
     let is_self_signed = || {
         let parsed = Certificate::from_der(certificate);
-        parsed.is_ok_and(|it| it.tbs_certificate.issuer == it.tbs_certificate.subject)
+        parsed.is_ok_and(|it| it.tbs_certificate().issuer() == it.tbs_certificate().subject())
     };
     match error {
         NotValidForName | NotValidForNameContext { .. } => format!(

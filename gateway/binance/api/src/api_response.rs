@@ -1,10 +1,10 @@
 //! The response to a request, and its form in HTTP.
 
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
-use axum::response::Response;
+use axum::response::{IntoResponse, Response};
 use gateway_core::error::ApiError;
 use gateway_core::state::limits::{RateLimitStatus, RateLimitUsage};
-use gateway_core::wire::http::{error_response, json};
+use gateway_core::wire::http::json;
 use protocol::RateLimitKind;
 
 /// The response to a request, independent of the transport.
@@ -15,14 +15,18 @@ pub struct ApiResponse {
     pub used: RateLimitUsage,
 }
 
+impl From<ApiError> for ApiResponse {
+    /// A rejection that shows no usage of rate limits.
+    fn from(error: ApiError) -> ApiResponse {
+        ApiResponse { result: Err(error), used: RateLimitUsage::NOTHING }
+    }
+}
+
 /// Encodes a response, with the usage of rate limits in its headers.
 pub fn to_http(api_response: ApiResponse) -> Response {
     let mut response = match api_response.result {
         Ok(body) => json(StatusCode::OK, body),
-        Err(error) => error_response(
-            StatusCode::from_u16(error.status).unwrap_or(StatusCode::BAD_REQUEST),
-            &error,
-        ),
+        Err(error) => error.into_response(),
     };
     let headers = response.headers_mut();
     for limit in api_response.used.iter() {

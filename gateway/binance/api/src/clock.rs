@@ -20,17 +20,16 @@ use gateway_core::Gateway;
 /// Errors: the caller is not authorized, or the request is invalid.
 pub(super) fn move_clock(
     gateway: &Gateway,
-    is_operator_allowed: bool,
-    from: IpAddr,
+    operator_address: Option<IpAddr>,
     params: &Params<'_>,
     reply: impl FnOnce() -> Reply,
 ) -> Result<(), ApiError> {
     check_session_names(Method::MoveClock, params)?;
     let host = gateway.host.as_ref();
-    if !is_operator_allowed {
+    let Some(from) = operator_address else {
         let text = "the clock is moved from this machine only, unless admin.remote is on";
         return Err(ApiError::new(-1000, text).with_status(403));
-    }
+    };
     if host.tokens.access_level(&gateway.options, from, params.required("token")?)?
         != Some(AccessLevel::Admin)
     {

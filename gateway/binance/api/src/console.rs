@@ -7,6 +7,7 @@ use std::sync::Arc;
 use accounts::{Accounts, Key};
 use gateway_core::error::ApiError;
 use gateway_core::json::{Json, TimeUnit};
+use gateway_core::secret_filter::SECRETS;
 use gateway_core::state::rejections::{Rejection, RequestSummary};
 use gateway_core::state::{ExecutedCommand, OrderState};
 use gateway_core::wire::outbox::Outbox;
@@ -18,7 +19,7 @@ use crate::endpoint::Caller;
 use crate::params::Params;
 
 /// Parameters that identify the order of a rejected request.
-const REPORTED_PARAMS: [&str; 12] = [
+const REPORTED_PARAMS: [&str; 13] = [
     "symbol",
     "side",
     "type",
@@ -27,14 +28,15 @@ const REPORTED_PARAMS: [&str; 12] = [
     "quoteOrderQty",
     "price",
     "stopPrice",
+    "triggerPrice",
     "trailingDelta",
     "icebergQty",
     "newQty",
     "orderId",
 ];
 /// More such parameters; a rejection reports each of them as `clientOrderId`.
-const CLIENT_ORDER_ID_PARAMS: [&str; 3] =
-    ["newClientOrderId", "origClientOrderId", "listClientOrderId"];
+const CLIENT_ORDER_ID_PARAMS: [&str; 4] =
+    ["newClientOrderId", "origClientOrderId", "listClientOrderId", "clientAlgoId"];
 /// The maximum number of characters of a value that is echoed.
 const VALUE_LENGTH_MAX: usize = 64;
 
@@ -44,15 +46,14 @@ const VALUE_LENGTH_MAX: usize = 64;
 pub(crate) fn log_on(
     state: &mut OrderState,
     connection: u64,
-    is_operator_allowed: bool,
-    from: IpAddr,
+    operator_address: Option<IpAddr>,
     outbox: &Arc<Outbox>,
     params: &Params<'_>,
 ) -> Result<Caller, ApiError> {
-    if !is_operator_allowed {
+    let Some(from) = operator_address else {
         let text = "operators log on from this machine only, unless admin.remote is on";
         return Err(ApiError::new(-1000, text).with_status(403));
-    }
+    };
     let token = params.required("token")?;
     if state.shared.host.tokens.access_level(&state.shared.options, from, token)?.is_none() {
         let text = "the token is wrong or of an earlier start: take the link that was printed last";
@@ -92,20 +93,11 @@ pub fn record_rejection(
     state: &OrderState,
     method: &'static str,
     params: &Params<'_>,
-    (key, session): (Option<&str>, Option<AccountId>),
+    account: AccountId,
     error: &ApiError,
 ) {
-    // A request that names a key is attributed to the key's owner, because nobody else knows the key.
-    let key = key.and_then(|key| ApiKey::new(key).ok());
-    let owner = key.and_then(|key| state.accounts.keys.get(&key)).map(|key| key.account);
-    let account = owner.or(session).unwrap_or(AccountId::NONE);
-    state.shared.console.rejections.lock().record(rejection(
-        state.now(),
-        account,
-        method,
-        params,
-        error,
-    ));
+    let rejection = rejection(state.now(), account, method, params, error);
+    state.shared.console.rejections.lock().record(rejection);
     state.shared.console.publish(&state.accounts);
 }
 
@@ -117,7 +109,9 @@ pub fn record_failed_command(
     error: &ApiError,
     state: &OrderState,
 ) {
-    let symbol = state.market.any_instrument(summary.instrument()).map(|it| it.symbol());
+    let instrument = state.market.any_instrument(summary.instrument());
+    let symbol = instrument.map(|instrument| instrument.symbol());
+    let status = instrument.map(|instrument| instrument.definition.status);
     let check = executed.events.iter().find_map(|event| match event {
         Event::CommandRefused(it) => Some(it.reason),
         _ => None,
@@ -127,10 +121,12 @@ pub fn record_failed_command(
         stamp: executed.command.stamp,
         account,
         method: summary.method,
+        is_futures: state.market.contract(summary.instrument()).is_some(),
         params: summary.parameters(symbol),
         code: error.code,
         text: error.message.to_string(),
         check,
+        check_text: check.map(|reason| reason.text_during(status)),
     });
 }
 
@@ -141,7 +137,7 @@ pub(crate) fn rejection(
     params: &Params<'_>,
     error: &ApiError,
 ) -> Rejection {
-    let cut = |value: &str| value.chars().take(VALUE_LENGTH_MAX).collect();
+    let cut = |value: &str| SECRETS.cut(value, VALUE_LENGTH_MAX);
     let names = REPORTED_PARAMS
         .map(|it| (it, it))
         .into_iter()
@@ -152,10 +148,12 @@ pub(crate) fn rejection(
         stamp,
         account,
         method,
+        is_futures: params.is_of_futures(),
         params: reported.collect(),
         code: error.code,
         text: error.message.to_string(),
         check: None,
+        check_text: None,
     }
 }
 

@@ -54,6 +54,14 @@ impl Credentials<'_> {
             signed.is_some_and(|(verifier, it)| verifier.verify(&(self.payload)(), it))
         })
     }
+
+    /// The account of the key that it names, or else that of its session. No signature is checked: nobody but its
+    /// owner knows a key.
+    pub(crate) fn account(&self, state: &OrderState) -> Option<AccountId> {
+        let key = self.key.and_then(|key| ApiKey::new(key).ok());
+        let owner = key.and_then(|key| state.accounts.keys.get(&key)).map(|key| key.account);
+        owner.or(self.session.map(|caller| caller.account))
+    }
 }
 
 /// Whether a key exists and is exempt from rate limits.

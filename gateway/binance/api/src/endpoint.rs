@@ -11,6 +11,7 @@ use gateway_core::state::{OrderCore, SharedState, Views};
 use methods::Method;
 use protocol::{AccountId, ApiKey, Envelope, Stamp};
 
+pub use crate::history_query::Blocking;
 use crate::history_query::HistoryResponse;
 use crate::params::Params;
 use crate::reply::Reply;
@@ -70,9 +71,6 @@ pub type Query = fn(&Views, &Call<'_>) -> Result<String, ApiError>;
 
 /// A handler of a history query.
 pub type HistoryQuery = fn(&Views, &Call<'_>) -> Result<HistoryResponse, ApiError>;
-
-/// A job that builds a response on a thread that may block.
-pub type Blocking = Box<dyn FnOnce() -> Result<String, ApiError> + Send>;
 
 /// A checked request that sends commands.
 pub struct CommandRequest<'a> {
@@ -177,7 +175,7 @@ impl Endpoint {
         matches!(self.handler, Handler::Command(_))
     }
 
-    /// Defines an endpoint of another API that sends a command. Its weight is 1.
+    /// Defines an endpoint that sends a command. Its weight is 1.
     pub const fn command(
         method: Method,
         mandatory: Names,

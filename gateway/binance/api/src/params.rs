@@ -12,7 +12,8 @@ use gateway_core::wire::QUOTE_SUBSTITUTE;
 use gateway_core::wire::http::decode;
 use json_scan::{JsonScanner, ParseError};
 use protocol::{Price, Quantity};
-use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
+use serde::Deserialize;
+use serde::de::{Deserializer, MapAccess, Visitor};
 use serde_json::value::RawValue;
 
 pub use values::parse_units;
@@ -154,6 +155,10 @@ impl<'a> Params<'a> {
     #[inline]
     pub fn set_api(&mut self, scope: LimitScope) {
         self.ignores_case = scope == LimitScope::Futures;
+    }
+
+    pub(crate) const fn is_of_futures(&self) -> bool {
+        self.ignores_case
     }
 
     /// Parses one order of a futures batch.
@@ -363,29 +368,8 @@ impl<'de> Visitor<'de> for ParamsVisitor<'_> {
 }
 
 /// Text that is borrowed unless it holds an escape.
-struct Name<'a>(Cow<'a, str>);
-
-impl<'de: 'a, 'a> Deserialize<'de> for Name<'a> {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Name<'a>, D::Error> {
-        struct Text;
-        impl<'de> Visitor<'de> for Text {
-            type Value = Name<'de>;
-
-            fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str("text")
-            }
-
-            fn visit_borrowed_str<E>(self, text: &'de str) -> Result<Name<'de>, E> {
-                Ok(Name(Cow::Borrowed(text)))
-            }
-
-            fn visit_str<E>(self, text: &str) -> Result<Name<'de>, E> {
-                Ok(Name(Cow::Owned(text.to_owned())))
-            }
-        }
-        deserializer.deserialize_str(Text)
-    }
-}
+#[derive(Deserialize)]
+struct Name<'a>(#[serde(borrow)] Cow<'a, str>);
 
 /// Returns a JSON value as text: a string without its quotation marks, an array or object as it is signed
 /// (names sorted, no spaces), and anything else as written.

@@ -4,8 +4,12 @@
 //! connection's messages. So a client cannot tell that two threads serve it. A query that has to wait gives up its
 //! place, and later begins again at a new position.
 
+mod cached_rows;
+mod generated_prices;
 mod long;
+mod state;
 
+use std::fmt::Write;
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
@@ -15,23 +19,26 @@ use gateway_core::json::TimeUnit;
 use gateway_core::options::{Time, WaitStrategy};
 use gateway_core::state::history_storage::read_checked;
 use gateway_core::state::limits::RateLimitUsage;
-use gateway_core::state::lists::{List, Sliced};
+use gateway_core::state::lists::Sliced;
 use gateway_core::state::long_queries::{QueryPermit, Requester, UnfinishedQuery};
+use gateway_core::state::response_cache::ResponseKey;
 use gateway_core::state::{
     Failure, OrderCore, OrderState, SharedState, Staleness, ViewCore, Views,
 };
 use methods::{Kind, Method};
 use protocol::command::key_permission;
-use protocol::{ApiKey, Stamp};
+use protocol::{ApiKey, SECOND_NS, Stamp};
 use tokio::runtime::Handle;
 
 use gateway_core::state::limits::LimitScope;
 
+use self::cached_rows::CachedRows;
+use self::state::State;
 use crate::api::Api;
 use crate::console;
 use crate::credentials::{Credentials, session_key};
-use crate::endpoint::{Blocking, Call, Caller, Endpoint, Handler};
-use crate::history_query::{HistoryResponse, Older};
+use crate::endpoint::{Call, Caller, Endpoint, Handler};
+use crate::history_query::HistoryResponse;
 use crate::params::Params;
 use crate::reply::{ApiResponse, Reply};
 use binance_streams::{ListenKeyAction, ListenKeyRequest};
@@ -55,6 +62,13 @@ struct Query {
     stale: Option<u64>,
     /// When it began to wait for a mirror's candles, the order-by-order books or the history database.
     waits_since: Option<Instant>,
+    /// What it has read from the history database for an earlier moment.
+    cached_rows: Option<Box<CachedRows>>,
+    /// Whether such rows were not enough for a later moment.
+    has_missed_cache: bool,
+    has_awaited_prices: bool,
+    /// Set if its response may be cached.
+    response_key: Option<ResponseKey>,
     order_thread: OrderThread,
     requester: Requester,
     /// Set while it runs as a long query.
@@ -70,16 +84,6 @@ struct OrderThread {
     gateway: Weak<Gateway>,
     index: usize,
     runtime: Handle,
-}
-
-/// What a handler has made of a query.
-enum Outcome {
-    Complete(String),
-    Older(Older),
-    AwaitsCandles,
-    List(List),
-    Candles(Sliced),
-    Blocking(Blocking),
 }
 
 /// Passes a query to the view thread, or runs it inline. `reply` is called only if this succeeds.
@@ -121,6 +125,10 @@ pub(crate) fn submit(
         scope: api.table.scope,
         stale,
         waits_since: None,
+        cached_rows: None,
+        has_missed_cache: false,
+        has_awaited_prices: false,
+        response_key: None,
         order_thread: OrderThread {
             gateway: Arc::downgrade(&api.gateway),
             index: core.index,
@@ -145,7 +153,7 @@ pub(crate) fn submit(
     }
     match query.may_run_inline(core, api).then(|| api.gateway.idle_views(core)).flatten() {
         Some(mut views) => {
-            query.reserve_place();
+            query.enter(State::Running);
             query.respond(&mut views);
         }
         None => query.enqueue(core),
@@ -207,17 +215,11 @@ impl Query {
     }
 
     fn enqueue(mut self, core: &OrderCore) {
-        self.reserve_place();
+        self.enter(State::Running);
         core.query(Box::new(|core| match self.endpoint.handler {
             Handler::Snapshot(_) => self.respond_with_order_books(core),
             _ => self.respond(core),
         }));
-    }
-
-    fn reserve_place(&mut self) {
-        if let Some(socket) = self.reply.on_socket() {
-            socket.reserve_place();
-        }
     }
 
     fn finish(self, result: Result<String, ApiError>) {
@@ -238,16 +240,22 @@ impl Query {
     fn respond(mut self, core: &mut ViewCore) {
         self.limit_to_known_time(core);
         while self.caller.is_none() && core.pump_feed() {}
-        self.note_read_prices(core);
+        if self.note_read_prices(core) && !self.has_awaited_prices {
+            return self.wait_for_prices(core);
+        }
+        self.response_key = self.response_key(core);
+        if let Some(body) = self.response_key.as_ref().and_then(|key| core.responses.get(key)) {
+            return self.finish(Ok(body.to_owned()));
+        }
         let outcome =
             self.run_on_stale_views(core).unwrap_or_else(|| self.run(&core.shared, &core.views));
         match outcome {
-            Ok(Outcome::Complete(body)) => self.finish(Ok(body)),
-            Ok(Outcome::List(list)) => self.write_list(core, list),
-            Ok(Outcome::Candles(work)) => self.run_in_slices(core, work, 0),
-            Ok(Outcome::Blocking(build)) => self.build_on_other_thread(build),
-            Ok(Outcome::Older(older)) => self.read_history(core, older),
-            Ok(Outcome::AwaitsCandles) => self.wait_for_candles(core),
+            Ok(HistoryResponse::Complete(body)) => self.finish_and_cache(core, Ok(body)),
+            Ok(HistoryResponse::List(list)) => self.write_list(core, list),
+            Ok(HistoryResponse::Candles(work)) => self.run_in_slices(core, work, 0),
+            Ok(HistoryResponse::Blocking(build)) => self.build_on_other_thread(build),
+            Ok(HistoryResponse::Older(older)) => self.read_history(core, older),
+            Ok(HistoryResponse::AwaitsCandles) => self.wait_for_candles(core),
             Err(error) => self.reject(core, error),
         }
     }
@@ -263,75 +271,66 @@ impl Query {
         self.finish(Err(error));
     }
 
-    fn note_read_prices(&self, core: &mut ViewCore) {
-        if core.views.controls.mirrors.is_empty() {
-            return;
+    /// `None` unless the same request gets the same response until an event comes or its time passes.
+    fn response_key(&self, core: &ViewCore) -> Option<ResponseKey> {
+        let Query { endpoint, unit, now, is_socket, scope, .. } = *self;
+        let time = match endpoint.handler {
+            _ if self.caller.is_some() || self.stale.is_some() => return None,
+            Handler::Rows(_) => unit.of(now),
+            // Candles and trades show the time only by their periods.
+            Handler::History(_) => now.0 / SECOND_NS,
+            _ => return None,
+        };
+        let mut request = format!("{scope:?} {:?} {unit:?} {is_socket}", endpoint.method);
+        for (name, _) in self.params.pairs() {
+            let _ = write!(request, " {name:?} {:?}", self.params.get(name));
         }
-        if matches!(self.endpoint.method, Method::FeedImbalance | Method::FeedBook) {
-            // These routes serve both markets, and accept lower case.
-            let symbol = self.params.get("symbol").unwrap_or_default().to_uppercase();
-            let contract = core.views.market.contract_by_symbol(&symbol).map(|(found, _)| found);
-            for instrument in core.views.market.by_symbol(&symbol).into_iter().chain(contract) {
-                core.price_readers.note(instrument.id);
-            }
-        }
-        if self.endpoint.method.kind() != Kind::PriceQuery {
-            return;
-        }
-        let named =
-            ["symbol", "symbols", "pair"].into_iter().find_map(|name| self.params.get(name));
-        let Some(symbols) = named else { return core.price_readers.note_all() };
-        for symbol in symbols.split(['[', '"', ',', ']']) {
-            let instrument = self.instrument(&core.views, symbol);
-            instrument.into_iter().for_each(|instrument| core.price_readers.note(instrument.id));
-        }
+        Some(ResponseKey { request, position: core.position(), time })
     }
 
-    fn instrument<'v>(&self, views: &'v Views, symbol: &str) -> Option<&'v marketdata::Instrument> {
-        match self.scope {
-            LimitScope::Spot => views.market.by_symbol(symbol),
-            LimitScope::Futures => views.market.contract_by_symbol(symbol).map(|(found, _)| found),
+    fn finish_and_cache(mut self, core: &mut ViewCore, result: Result<String, ApiError>) {
+        if let (Some(key), Ok(body)) = (self.response_key.take(), &result) {
+            core.responses.insert(key, body, core.shared.options.sizes().cached_bytes_max);
         }
+        self.finish(result);
     }
 
-    fn run(&self, shared: &SharedState, views: &Views) -> Result<Outcome, ApiError> {
+    fn run(&self, shared: &SharedState, views: &Views) -> Result<HistoryResponse, ApiError> {
         read_checked(|| self.run_handler(shared, views))?
     }
 
-    fn run_handler(&self, shared: &SharedState, views: &Views) -> Result<Outcome, ApiError> {
+    fn run_handler(
+        &self,
+        shared: &SharedState,
+        views: &Views,
+    ) -> Result<HistoryResponse, ApiError> {
         let Query { ref params, unit, now, caller, is_socket, .. } = *self;
         let call = &Call { shared, params, unit, now, deadline: Stamp::NEVER, caller, is_socket };
         Ok(match self.endpoint.handler {
-            Handler::Query(query) => Outcome::Complete(query(views, call)?),
-            Handler::History(query) => match query(views, call)? {
-                HistoryResponse::Complete(body) => Outcome::Complete(body),
-                HistoryResponse::List(list) => Outcome::List(list),
-                HistoryResponse::Candles(work) => Outcome::Candles(work),
-                HistoryResponse::Older(older) => Outcome::Older(older),
-                HistoryResponse::AwaitsCandles => Outcome::AwaitsCandles,
-            },
-            Handler::Rows(query) => Outcome::List(query(views, call)?),
+            Handler::Query(query) => HistoryResponse::Complete(query(views, call)?),
+            Handler::History(query) => query(views, call)?,
+            Handler::Rows(query) => HistoryResponse::List(query(views, call)?),
             Handler::Blocking(query) | Handler::Snapshot(query) => {
-                Outcome::Blocking(query(views, call)?)
+                HistoryResponse::Blocking(query(views, call)?)
             }
             Handler::Immediate(_) | Handler::Command(_) | Handler::ListenKey(_) => {
-                return Err(ApiError::new(-1020, "This operation is not supported."));
+                return Err(ApiError::not_supported());
             }
         })
     }
 
     /// Returns `None` without a `lag` fault, or if the response needs the history database.
-    fn run_on_stale_views(&self, core: &mut ViewCore) -> Option<Result<Outcome, ApiError>> {
+    fn run_on_stale_views(&self, core: &mut ViewCore) -> Option<Result<HistoryResponse, ApiError>> {
         let (copy, mut stale) = (self.stale?, core.stale_views.lock());
         stale.advance(self.now);
         stale.swap(copy, &mut core.views);
         let outcome = match self.run(&core.shared, &core.views) {
-            Ok(Outcome::Older(_)) => None,
-            Ok(Outcome::List(list)) => {
+            Ok(HistoryResponse::Older(_)) => None,
+            Ok(HistoryResponse::List(list)) => {
                 let work = read_checked(|| (list.copy)(&core.views));
                 Some(work.and_then(|work| complete_at_once(work, &core.views)))
             }
-            Ok(Outcome::Candles(work)) => Some(complete_at_once(work, &core.views)),
+            Ok(HistoryResponse::Candles(work)) => Some(complete_at_once(work, &core.views)),
             outcome => Some(outcome),
         };
         stale.swap(copy, &mut core.views);
@@ -339,8 +338,10 @@ impl Query {
     }
 }
 
-fn complete_at_once(mut work: Sliced, views: &Views) -> Result<Outcome, ApiError> {
-    read_checked(|| work(views, Duration::MAX))?.map(Outcome::Complete).ok_or_else(ApiError::busy)
+fn complete_at_once(mut work: Sliced, views: &Views) -> Result<HistoryResponse, ApiError> {
+    read_checked(|| work(views, Duration::MAX))?
+        .map(HistoryResponse::Complete)
+        .ok_or_else(ApiError::busy)
 }
 
 /// Passes a request about a listen key to the view thread, which publishes to the key's subscribers. `reply` is
@@ -377,7 +378,7 @@ fn listen_key_request(
 ) -> Result<ListenKeyRequest, ApiError> {
     let api_key =
         credentials.key.map_or(credentials.session.map(|it| it.key), |it| ApiKey::new(it).ok());
-    let api_key = api_key.ok_or_else(|| ApiError::new(-2014, "API-key format invalid."))?;
+    let api_key = api_key.ok_or_else(ApiError::key_format)?;
     // The key of a web UI's session has no secret name, so only that session may use it.
     let key = match credentials.session.filter(|it| it.key == api_key) {
         Some(session) => Some(session_key(state, session)?),

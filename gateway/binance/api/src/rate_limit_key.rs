@@ -43,6 +43,6 @@ pub(crate) fn rate_limit_key(
         Some(known) if credentials.is_signed_with(&key, &state.verifiers) => {
             (ClientId::of(peer, Some(key)), is_unlimited(Some(known.permissions)))
         }
-        _ => (ClientId::unproven(peer, Some(key)), false),
+        _ => (ClientId::of(peer, None), false),
     }
 }

@@ -14,6 +14,10 @@ pub enum RequestKind {
 
 /// Maps the engine's reason to Binance's error.
 pub fn rejection(reason: RejectReason, request_kind: RequestKind) -> ApiError {
+    ApiError { reason: Some(reason), ..binance_error(reason, request_kind) }
+}
+
+fn binance_error(reason: RejectReason, request_kind: RequestKind) -> ApiError {
     use RejectReason as R;
     let rejected = match request_kind {
         RequestKind::Cancel => -2011,
@@ -55,10 +59,9 @@ pub fn rejection(reason: RejectReason, request_kind: RequestKind) -> ApiError {
         R::StpModeNotAllowed => ApiError::not_allowed(
             "This symbol does not allow the specified self-trade prevention mode.",
         ),
-        R::MarketClosed => {
-            let advice = "the symbol does not trade at this time, as in a gap of a recording or after its end: check its status in exchangeInfo";
-            ApiError { advice: Some(advice.into()), ..ApiError::by_rules("Market is closed.") }
-        }
+        R::MarketClosed => ApiError::by_rules("Market is closed.").with_advice(
+            "check its status in exchangeInfo. A recording does not trade in its gaps, or after its end",
+        ),
         R::NoValue => ApiError::by_rules("Price * QTY is zero or less."),
         R::EmptyBook => {
             ApiError::new(rejected, "Order book liquidity is less than symbol minimum quantity.")
@@ -75,7 +78,7 @@ pub fn rejection(reason: RejectReason, request_kind: RequestKind) -> ApiError {
             ApiError::filter(reason.as_str()).with_advice(NOTIONAL_ADVICE)
         }
         R::PercentPrice | R::PercentPriceBySide => ApiError::filter(reason.as_str()).with_advice(
-            "the price is too far from the market: take one near that of GET /api/v3/avgPrice",
+            "take one near that of GET /api/v3/avgPrice",
         ),
         R::PriceFilter | R::LotSize | R::MarketLotSize => ApiError::filter(reason.as_str()),
         R::IcebergParts => ApiError::filter(reason.as_str()).with_advice("raise icebergQty"),

@@ -9,17 +9,20 @@ use std::time::Instant;
 use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
 use gateway_core::request_log::signature_advice;
+use gateway_core::state::OrderCore;
 use gateway_core::state::limits::{ClientId, LimitScope, PeerId, RateLimitUsage};
 use gateway_core::state::long_queries::Requester;
-use gateway_core::state::{OrderCore, OrderState};
 use methods::Method;
-use protocol::Stamp;
 use protocol::command::{ApiKey, key_permission};
+use protocol::{AccountId, Stamp};
 
 use crate::api::Api;
 use crate::console;
 use crate::credentials::{Credentials, is_unlimited};
-use crate::endpoint::{COMMON, Call, Caller, CommandRequest, Endpoint, Handler, SIGNED, Security};
+use crate::endpoint::{
+    COMMON, Call, Caller, CommandRequest, Endpoint, Handler, Names, SIGNED, Security, public,
+    signed, weight,
+};
 use crate::params::Params;
 use crate::query;
 use crate::rate_limit_key::{over_the_limit, rate_limit_key};
@@ -60,10 +63,7 @@ impl Request<'_> {
     pub fn run(&self, core: &mut OrderCore, api: &Api, reply: impl FnOnce() -> Reply) -> Dispatch {
         // Another gateway may have just confirmed that the key was created or deleted.
         if self.credentials.key.is_some() && core.catch_up().is_err() {
-            return Dispatch::Now(ApiResponse {
-                result: Err(ApiError::shutting_down()),
-                used: RateLimitUsage::NOTHING,
-            });
+            return Dispatch::Now(ApiError::shutting_down().into());
         }
         let now = self.now.unwrap_or_else(|| core.state.now());
         let (client, is_exempt) = self.client(core);
@@ -113,7 +113,7 @@ impl Request<'_> {
         reply: impl FnOnce() -> Reply,
     ) -> Result<Dispatch, ApiError> {
         if self.endpoint.security != Security::None {
-            self.check_key()?;
+            self.credentials.check_key(self.is_socket)?;
         }
         match self.scope {
             LimitScope::Spot => check_names(self.endpoint, self.params, self.is_socket)?,
@@ -125,7 +125,8 @@ impl Request<'_> {
         let (caller, deadline) = match self.endpoint.security {
             Security::None => (None, Stamp::NEVER),
             security => {
-                let (caller, deadline) = self.authenticate(core, security, now)?;
+                let (caller, deadline) =
+                    self.credentials.authenticate(core, self.params, security, now)?;
                 (Some(caller), deadline)
             }
         };
@@ -163,61 +164,55 @@ impl Request<'_> {
             | Handler::Rows(_)
             | Handler::Blocking(_)
             | Handler::Snapshot(_) => {
-                let requester = self.requester(&core.state);
+                let address = Requester::Address(self.peer.address);
+                let requester =
+                    self.credentials.account(&core.state).map_or(address, Requester::Account);
                 query::submit(core, api, self.endpoint, &call, requester, *used, reply)
                     .map(|()| Dispatch::AwaitsQuery)
             }
         }
     }
+}
 
-    /// The account of the key that the request or its session names, or else its address.
-    fn requester(&self, state: &OrderState) -> Requester {
-        let named = self.credentials.key.and_then(|key| ApiKey::new(key).ok());
-        let named = named.and_then(|key| state.accounts.keys.get(&key)).map(|key| key.account);
-        let account = named.or(self.credentials.session.map(|caller| caller.account));
-        account.map_or(Requester::Address(self.peer.address), Requester::Account)
-    }
-
+impl Credentials<'_> {
     /// Checks that the request has a well-formed key, or that its session has a key.
-    fn check_key(&self) -> Result<(), ApiError> {
-        let Credentials { key, signature, session, .. } = &self.credentials;
+    fn check_key(&self, is_socket: bool) -> Result<(), ApiError> {
+        let Credentials { key, signature, session, .. } = self;
         match key {
             None if session.is_some() && signature.is_none() => Ok(()),
             // In the WebSocket API the key is an ordinary parameter.
-            None if self.is_socket => Err(ApiError::mandatory("apiKey")),
-            None => Err(key_format()),
+            None if is_socket => Err(ApiError::mandatory("apiKey")),
+            None => Err(ApiError::key_format()),
             Some(text) => {
                 let is_plain = text.bytes().all(|it| it.is_ascii_graphic());
                 let fits = !text.is_empty() && text.len() <= KEY_LENGTH_MAX;
-                if fits && is_plain { Ok(()) } else { Err(key_format()) }
+                if fits && is_plain { Ok(()) } else { Err(ApiError::key_format()) }
             }
         }
     }
 
+    /// Call it after `check_key`.
     fn authenticate(
         &self,
         core: &OrderCore,
+        params: &Params<'_>,
         security: Security,
         now: Stamp,
     ) -> Result<(Caller, Stamp), ApiError> {
-        let credentials = &self.credentials;
-        if let (None, None, Some(session)) =
-            (credentials.key, credentials.signature, credentials.session)
-        {
-            let permissions = credentials.session_permissions(&core.state);
-            let deadline = self.deadline(core, permissions, now)?;
+        if let (None, None, Some(session)) = (self.key, self.signature, self.session) {
+            let permissions = self.session_permissions(&core.state);
+            let deadline = self.deadline(core, params, permissions, now)?;
             permitted(permissions.ok_or_else(ApiError::key)?, security)?;
             return Ok((session, deadline));
         }
-        self.check_key()?;
-        let signature = credentials.signature.filter(|it| !it.is_empty());
+        let signature = self.signature.filter(|it| !it.is_empty());
         signature.ok_or_else(|| ApiError::mandatory("signature"))?;
-        let key = ApiKey::new(credentials.key.unwrap_or("")).map_err(|_| key_format())?;
+        let key = ApiKey::new(self.key.unwrap_or("")).map_err(|_| ApiError::key_format())?;
         let known = core.state.accounts.keys.get(&key);
-        let deadline = self.deadline(core, known.map(|known| known.permissions), now)?;
+        let deadline = self.deadline(core, params, known.map(|known| known.permissions), now)?;
         let known = known.ok_or_else(ApiError::key)?;
-        if !credentials.is_signed_with(&key, &core.state.verifiers) {
-            return Err(wrong_signature(core, credentials));
+        if !self.is_signed_with(&key, &core.state.verifiers) {
+            return Err(wrong_signature(core, self));
         }
         permitted(known.permissions, security)?;
         Ok((Caller { account: known.account, key, since: known.added }, deadline))
@@ -228,12 +223,13 @@ impl Request<'_> {
     fn deadline(
         &self,
         core: &OrderCore,
+        params: &Params<'_>,
         permissions: Option<u8>,
         now: Stamp,
     ) -> Result<Stamp, ApiError> {
         let is_tool = is_unlimited(permissions);
-        let window = Window::read(self.params)?;
-        window.deadline(core, now, || match (is_tool, self.credentials.signature) {
+        let window = Window::read(params)?;
+        window.deadline(core, now, || match (is_tool, self.signature) {
             // The web UI cannot keep up with a fast clock, and a session's requests cannot be replayed.
             (true, None) => Clocks::Any,
             // Unlimited keys belong to the operator's tools, which know only the system clock.
@@ -264,14 +260,8 @@ fn record_rejection(core: &OrderCore, request: &Request<'_>, error: &ApiError) {
     if request.endpoint.security == Security::None {
         return;
     }
-    let session = request.credentials.session.map(|caller| caller.account);
-    console::record_rejection(
-        &core.state,
-        request.endpoint.name(),
-        request.params,
-        (request.credentials.key, session),
-        error,
-    );
+    let account = request.credentials.account(&core.state).unwrap_or(AccountId::NONE);
+    console::record_rejection(&core.state, request.endpoint.name(), request.params, account, error);
 }
 
 fn check_mandatory(endpoint: &Endpoint, params: &Params<'_>) -> Result<(), ApiError> {
@@ -341,10 +331,6 @@ fn wrong_signature(core: &OrderCore, credentials: &Credentials<'_>) -> ApiError 
     error.with_advice(&signature_advice(&(credentials.payload)()))
 }
 
-fn key_format() -> ApiError {
-    ApiError::new(-2014, "API-key format invalid.")
-}
-
 /// Errors: a key with these permissions may not call such an endpoint.
 #[inline]
 pub fn permitted(permissions: u8, security: Security) -> Result<(), ApiError> {
@@ -363,45 +349,30 @@ pub fn deadline(params: &Params<'_>, now: Stamp) -> Result<Stamp, ApiError> {
 
 /// Session methods that need a signature.
 pub static LOGON: Endpoint =
-    session_endpoint(Method::Logon, Security::UserData, &["apiKey"], &["cancelOnDisconnect"]);
+    signed(Method::Logon, &["apiKey"], &["cancelOnDisconnect"], weight::<2>, BY_CONNECTION);
 pub static SUBSCRIBE: Endpoint =
-    session_endpoint(Method::SubscribeWithSignature, Security::UserData, &["apiKey"], &["filter"]);
+    signed(Method::SubscribeWithSignature, &["apiKey"], &["filter"], weight::<2>, BY_CONNECTION);
 
 /// Session methods that need no signature.
 static SESSION_ENDPOINTS: [Endpoint; 11] = [
-    session_endpoint(Method::ClockStatus, Security::None, &[], &[]),
-    session_endpoint(
-        Method::MoveClock,
-        Security::None,
-        &["token", "action"],
-        &["speed", "for", "until"],
-    ),
-    session_endpoint(Method::ConsoleLogon, Security::None, &["token", "account"], &[]),
-    session_endpoint(Method::SessionStatus, Security::None, &[], &[]),
-    session_endpoint(Method::Logout, Security::None, &[], &[]),
-    session_endpoint(Method::SessionSubscriptions, Security::None, &[], &[]),
-    session_endpoint(Method::Subscribe, Security::None, &[], &["filter"]),
-    session_endpoint(Method::Unsubscribe, Security::None, &[], &["subscriptionId"]),
-    session_endpoint(Method::StartListenKey, Security::None, &[], &[]),
-    session_endpoint(Method::KeepListenKey, Security::None, &[], &["listenKey"]),
-    session_endpoint(Method::CloseListenKey, Security::None, &[], &["listenKey"]),
+    unsigned(Method::ClockStatus, &[], &[]),
+    unsigned(Method::MoveClock, &["token", "action"], &["speed", "for", "until"]),
+    unsigned(Method::ConsoleLogon, &["token", "account"], &[]),
+    unsigned(Method::SessionStatus, &[], &[]),
+    unsigned(Method::Logout, &[], &[]),
+    unsigned(Method::SessionSubscriptions, &[], &[]),
+    unsigned(Method::Subscribe, &[], &["filter"]),
+    unsigned(Method::Unsubscribe, &[], &["subscriptionId"]),
+    unsigned(Method::StartListenKey, &[], &[]),
+    unsigned(Method::KeepListenKey, &[], &["listenKey"]),
+    unsigned(Method::CloseListenKey, &[], &["listenKey"]),
 ];
 
-/// Defines a session method. The connection runs it, so this only lists its parameters.
-const fn session_endpoint(
-    method: Method,
-    security: Security,
-    mandatory: &'static [&'static str],
-    optional: &'static [&'static str],
-) -> Endpoint {
-    Endpoint {
-        method,
-        security,
-        mandatory,
-        optional,
-        weight: crate::endpoint::weight::<2>,
-        handler: Handler::Query(|_, _| Ok(String::new())),
-    }
+/// The connection runs a session method itself, so its endpoint only lists its parameters.
+const BY_CONNECTION: Handler = Handler::Query(|_, _| Ok(String::new()));
+
+const fn unsigned(method: Method, mandatory: Names, optional: Names) -> Endpoint {
+    public(method, mandatory, optional, weight::<2>, BY_CONNECTION)
 }
 
 /// Returns the methods that a connection of the WebSocket API runs itself.
@@ -421,28 +392,17 @@ pub fn sign_in(
     endpoint: &'static Endpoint,
     params: &Params<'_>,
     credentials: Credentials<'_>,
-    peer: PeerId,
 ) -> Result<Caller, ApiError> {
-    let request = Request {
-        scope: LimitScope::Spot,
-        endpoint,
-        params,
-        credentials,
-        unit: TimeUnit::Millisecond,
-        peer,
-        is_socket: true,
-        received_at: Instant::now(),
-        now: None,
-    };
     check_names(endpoint, params, true)?;
     let security = match core.state.accounts.keys.get(&key_of(params)?) {
         // A key that may only trade may log on, too.
         Some(key) if !key.may(key_permission::USER_DATA) => Security::Trade,
         _ => Security::UserData,
     };
-    request.authenticate(core, security, core.state.now()).map(|(caller, _)| caller)
+    credentials.check_key(true)?;
+    credentials.authenticate(core, params, security, core.state.now()).map(|(caller, _)| caller)
 }
 
 fn key_of(params: &Params<'_>) -> Result<ApiKey, ApiError> {
-    ApiKey::new(params.required("apiKey")?).map_err(|_| key_format())
+    ApiKey::new(params.required("apiKey")?).map_err(|_| ApiError::key_format())
 }

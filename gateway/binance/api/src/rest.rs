@@ -1,13 +1,11 @@
 //! The REST API: one handler for all Binance paths. Parameters may be in the query or in the body, regardless
 //! of the content type.
 
-use std::sync::Arc;
 use std::time::Instant as Moment;
 
 use axum::extract::Request as HttpRequest;
-use axum::http::header::USER_AGENT;
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
-use axum::response::Response;
+use axum::response::{IntoResponse, Response};
 use gateway_core::Gateway;
 use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
@@ -16,10 +14,9 @@ use gateway_core::state::limits::{ClientId, LimitScope, PeerId, RateLimitUsage};
 use gateway_core::state::long_queries::QueryPermit;
 use gateway_core::state::stale::RequestFaults;
 use gateway_core::wire::fairness::Fault;
-use gateway_core::wire::http::{empty, read_full_body, with_cors};
+use gateway_core::wire::http::{read_full_body, with_cors};
 use gateway_core::wire::listener::Peer;
-use gateway_core::wire::origin::is_of_web_ui;
-use protocol::ApiKey;
+use gateway_core::wire::origin::is_of_own_tool;
 use protocol::Stamp;
 use tokio::sync::oneshot;
 
@@ -38,8 +35,6 @@ use crate::request::{Dispatch, Request};
 
 pub const KEY_HEADER: &str = "x-mbx-apikey";
 const TIME_UNIT_HEADER: &str = "x-mbx-time-unit";
-/// The beginning of the `User-Agent` of outcry's own commands.
-const OWN_AGENT: &[u8] = b"outcry/";
 /// The maximum number of characters of an unknown path that are echoed.
 const PATH_SHOWN_MAX: usize = 200;
 
@@ -47,14 +42,14 @@ const PATH_SHOWN_MAX: usize = 200;
 pub async fn handle(api: &Api, peer: &Peer, request: HttpRequest) -> Response {
     let Api { gateway, table, .. } = api;
     if request.method() == Method::OPTIONS {
-        let mut response = empty(StatusCode::NO_CONTENT);
+        let mut response = StatusCode::NO_CONTENT.into_response();
         // A browser sends one CORS preflight before a real request.
         response.extensions_mut().insert(Fault::Invalid);
         return with_cors(response);
     }
     let (parts, body) = request.into_parts();
     let (path, query) = (parts.uri.path(), parts.uri.query().unwrap_or(""));
-    let peer_id = peer.id();
+    let peer_id = peer.id_of_request(is_of_own_tool(&parts.headers, &gateway.options.addresses));
     let (method, headers, thread) = (&parts.method, &parts.headers, peer.placement.order_thread);
     let faults = parts.extensions.get().cloned().unwrap_or_default();
     let format = match table.scope {
@@ -66,8 +61,8 @@ pub async fn handle(api: &Api, peer: &Peer, request: HttpRequest) -> Response {
         RestRequest { api, method, path, query, headers, peer: peer_id, thread, faults, sbe };
     let body = read_full_body(&peer.fairness, gateway.options.request_bytes_max, body).await;
     with_cors(match format.and(body) {
-        Ok(body) => rest_request.handle(gateway, &body).await,
-        Err(error) => rest_request.reject_early(gateway, error),
+        Ok(body) => rest_request.handle(&body).await,
+        Err(error) => rest_request.reject_early(error),
     })
 }
 
@@ -87,27 +82,27 @@ struct RestRequest<'a> {
 }
 
 impl RestRequest<'_> {
-    async fn handle(&self, gateway: &Arc<Gateway>, body: &[u8]) -> Response {
+    async fn handle(&self, body: &[u8]) -> Response {
         let Ok(body) = std::str::from_utf8(body) else {
             let error = ApiError::new(-1100, "Illegal characters found in a parameter.");
-            return self.reject_early(gateway, error);
+            return self.reject_early(error);
         };
         // The body of a GET is ignored.
         let body = if self.method == Method::GET { "" } else { body };
-        if self.query.len() > gateway.options.request_bytes_max {
+        if self.query.len() > self.api.gateway.options.request_bytes_max {
             let error = ApiError::new(-1100, "The request is too large.");
-            return self.reject_early(gateway, error.with_status(414));
+            return self.reject_early(error.with_status(414));
         }
         match self.api.table.of_rest(self.method.as_str(), self.path) {
             Some(Ok(endpoint)) => match Params::of_rest(self.query, body) {
                 Ok(mut params) => {
                     params.set_api(self.api.table.scope);
-                    self.run(gateway, endpoint, &params, body).await
+                    self.run(endpoint, &params, body).await
                 }
-                Err(error) => self.reject_early(gateway, error),
+                Err(error) => self.reject_early(error),
             },
-            Some(Err(())) => self.reject_early(gateway, not_supported()),
-            None => self.handle_other_path(gateway, body).await,
+            Some(Err(())) => self.reject_early(not_supported()),
+            None => self.handle_other_path(body).await,
         }
     }
 
@@ -133,27 +128,19 @@ impl RestRequest<'_> {
         self.headers.get(KEY_HEADER).and_then(|it| it.to_str().ok())
     }
 
-    fn unit(&self) -> Result<TimeUnit, ApiError> {
-        match self.headers.get(TIME_UNIT_HEADER).map(HeaderValue::as_bytes) {
-            None => Ok(TimeUnit::Millisecond),
-            Some(unit) if unit.eq_ignore_ascii_case(b"MILLISECOND") => Ok(TimeUnit::Millisecond),
-            Some(unit) if unit.eq_ignore_ascii_case(b"MICROSECOND") => Ok(TimeUnit::Microsecond),
-            Some(_) => Err(time_unit_error()),
-        }
-    }
-
     async fn run(
         &self,
-        gateway: &Arc<Gateway>,
         endpoint: &'static crate::endpoint::Endpoint,
         params: &Params<'_>,
         body: &str,
     ) -> Response {
         let received_at = Moment::now();
-        let (unit, sbe) = match (self.unit(), self.format(Some(endpoint.method), params)) {
+        let gateway = &self.api.gateway;
+        let unit = time_unit(self.headers.get(TIME_UNIT_HEADER).map(HeaderValue::as_bytes));
+        let (unit, sbe) = match (unit, self.format(Some(endpoint.method), params)) {
             (Ok(unit), Ok(None)) => (unit, None),
             (Ok(_), Ok(sbe)) => (TimeUnit::Microsecond, sbe),
-            (Err(error), _) | (_, Err(error)) => return self.reject_early(gateway, error),
+            (Err(error), _) | (_, Err(error)) => return self.reject_early(error),
         };
         let signed = payload_of_rest(self.query, body);
         let key = self.key();
@@ -164,7 +151,7 @@ impl RestRequest<'_> {
             gateway.catch_up_with_cluster(self.thread).await;
         }
         if endpoint.is_command() {
-            self.wait_for_views(gateway).await;
+            self.wait_for_views().await;
         }
         let (sender, receiver) = oneshot::channel();
         let dispatch = {
@@ -204,10 +191,9 @@ impl RestRequest<'_> {
                 }
                 // A 503 would tell a load balancer that it may send the order again.
                 Err(_) if matches!(dispatch, Dispatch::AwaitsCommand) => {
-                    let used = RateLimitUsage::NOTHING;
-                    RestResponse::Json(ApiResponse { result: Err(ApiError::timeout()), used })
+                    RestResponse::Json(ApiError::timeout().into())
                 }
-                Err(_) => RestResponse::Json(shutting_down()),
+                Err(_) => RestResponse::Json(ApiError::shutting_down().into()),
             },
         };
         let result = match &response {
@@ -216,7 +202,7 @@ impl RestRequest<'_> {
             }
             RestResponse::Sbe(..) => Ok(SBE_RESULT),
         };
-        self.log(gateway, Some(endpoint.method), params, result);
+        self.log(Some(endpoint.method), params, result);
         let mut response = match (response, sbe) {
             (RestResponse::Json(response) | RestResponse::Long(response, _), None) => {
                 to_http(response)
@@ -238,15 +224,12 @@ impl RestRequest<'_> {
 
     fn log(
         &self,
-        gateway: &Gateway,
         method: Option<methods::Method>,
         params: &Params<'_>,
         result: Result<&str, &ApiError>,
     ) {
-        let Some(log) = &gateway.shared.request_log else { return };
-        let agent = self.headers.get(USER_AGENT).map_or(&b""[..], HeaderValue::as_bytes);
-        let is_own =
-            agent.starts_with(OWN_AGENT) || is_of_web_ui(self.headers, &gateway.options.addresses);
+        let Some(log) = &self.api.gateway.shared.request_log else { return };
+        let is_own = is_of_own_tool(self.headers, &self.api.gateway.options.addresses);
         if is_own || self.path == "/favicon.ico" {
             return;
         }
@@ -260,8 +243,9 @@ impl RestRequest<'_> {
             key: self.key(),
             session: None,
             unparsed: None,
+            is_faulted: self.faults.replaces_response,
         };
-        let core = gateway.orders(self.thread);
+        let core = self.api.gateway.orders(self.thread);
         let state = &core.state;
         let logged =
             log.begin(&state.accounts, &state.market, state.now(), &received, params.pairs());
@@ -272,9 +256,9 @@ impl RestRequest<'_> {
     }
 
     /// Waits while the views are too far behind.
-    async fn wait_for_views(&self, gateway: &Gateway) {
+    async fn wait_for_views(&self) {
         let mut released = None;
-        gateway.orders(self.thread).hold_back(|| {
+        self.api.gateway.orders(self.thread).hold_back(|| {
             let (guard, dropped) = oneshot::channel::<()>();
             released = Some(dropped);
             guard
@@ -286,11 +270,11 @@ impl RestRequest<'_> {
 
     /// Charges the minimum weight of 1 to an unauthenticated client. Returns the exchange's time, or an error if that is
     /// over the client's limit.
-    fn charge_minimum(&self, gateway: &Gateway) -> (Result<Stamp, ApiError>, RateLimitUsage) {
-        let (now, scope) = (gateway.orders(self.thread).state.now(), self.api.table.scope);
-        let client =
-            ClientId::unproven(self.peer, self.key().and_then(|key| ApiKey::new(key).ok()));
-        let mut limits = gateway.shared.limits();
+    fn charge_minimum(&self) -> (Result<Stamp, ApiError>, RateLimitUsage) {
+        let now = self.api.gateway.orders(self.thread).state.now();
+        let scope = self.api.table.scope;
+        let client = ClientId::of(self.peer, None);
+        let mut limits = self.api.gateway.shared.limits();
         let charged = limits.charge(scope, &client, 1, now).map_err(|it| over_the_limit(scope, it));
         let weights = limits.weights_used(scope, &client, now);
         (charged.map(|_| now), RateLimitUsage { weights, ..RateLimitUsage::NOTHING })
@@ -298,33 +282,27 @@ impl RestRequest<'_> {
 
     fn charge_and_respond(
         &self,
-        gateway: &Gateway,
         sbe: Option<Sbe>,
         respond: impl FnOnce(Stamp) -> Result<String, ApiError>,
     ) -> Response {
-        let (charged, used) = self.charge_minimum(gateway);
+        let (charged, used) = self.charge_minimum();
         let result = charged.and_then(respond);
-        self.log(
-            gateway,
-            None,
-            &Params::of_rest(self.query, "").unwrap_or_default(),
-            result.as_deref(),
-        );
+        self.log(None, &Params::of_rest(self.query, "").unwrap_or_default(), result.as_deref());
         encode(ApiResponse { result, used }, sbe)
     }
 
     /// Rejects a request whose weight is not known yet.
-    fn reject_early(&self, gateway: &Gateway, error: ApiError) -> Response {
-        self.charge_and_respond(gateway, self.sbe, |_| Err(error))
+    fn reject_early(&self, error: ApiError) -> Response {
+        self.charge_and_respond(self.sbe, |_| Err(error))
     }
 
     /// Handles paths that have no endpoint: stubs of Binance's other APIs, and retired paths.
-    async fn handle_other_path(&self, gateway: &Gateway, body: &str) -> Response {
+    async fn handle_other_path(&self, body: &str) -> Response {
         if self.path == "/api/v3/userDataStream" || self.path == "/api/v1/userDataStream" {
-            return self.listen_key(gateway, body).await;
+            return self.listen_key(body).await;
         }
         let format = self.format(None, &Params::default());
-        self.charge_and_respond(gateway, self.sbe.filter(|_| format.is_err()), |now| {
+        self.charge_and_respond(self.sbe.filter(|_| format.is_err()), |now| {
             let stub = other_apis::stub_response(self.method, self.path, now);
             let stub = stub.ok_or_else(|| {
                 let path: String = self.path.chars().take(PATH_SHOWN_MAX).collect();
@@ -342,27 +320,26 @@ impl RestRequest<'_> {
     }
 
     /// `userDataStream`: retired by Binance; served if `server.listen_keys` is on.
-    async fn listen_key(&self, gateway: &Gateway, body: &str) -> Response {
-        if !gateway.options.listen_keys {
+    async fn listen_key(&self, body: &str) -> Response {
+        if !self.api.gateway.options.listen_keys {
             let text = "listenKey was retired on 2026-02-20: use userDataStream.subscribe.signature \
                         of the WebSocket API, or start with the setting server.listen_keys on";
-            return self.reject_early(gateway, ApiError::new(-1020, text).with_status(410));
+            return self.reject_early(ApiError::new(-1020, text).with_status(410));
         }
         // Version 1 of the path is served like version 3.
         let path = self.path.replace("/v1/", "/v3/");
         let method = methods::Method::of_spot_route(self.method.as_str(), &path);
         let Some(action) = method.and_then(query::listen_key_action) else {
-            return self.reject_early(gateway, not_supported());
+            return self.reject_early(not_supported());
         };
-        let ((charged, used), (sender, receiver)) =
-            (self.charge_minimum(gateway), oneshot::channel());
+        let ((charged, used), (sender, receiver)) = (self.charge_minimum(), oneshot::channel());
         let submitted =
             charged.and_then(|_| Params::of_rest(self.query, body)).and_then(|params| {
                 let request =
                     (action, &Credentials { key: self.key(), ..Credentials::none() }, &params);
                 let reply = || Reply::Rest { sender, is_sbe: false };
                 query::submit_listen_key(
-                    &mut gateway.orders(self.thread),
+                    &mut self.api.gateway.orders(self.thread),
                     self.api,
                     request,
                     used,
@@ -373,7 +350,7 @@ impl RestRequest<'_> {
             Ok((RestResponse::Json(response), _)) => response,
             _ => ApiResponse { result: submitted.and(Err(ApiError::shutting_down())), used },
         };
-        self.log(gateway, method, &Params::default(), response.result.as_deref());
+        self.log(method, &Params::default(), response.result.as_deref());
         encode(response, self.sbe.map(|sbe| sbe.for_method(method, &Params::default())))
     }
 }
@@ -400,19 +377,21 @@ async fn translate(
         sbe.to_http(response)
     })
     .await;
-    translated.unwrap_or_else(|_| sbe.to_http(shutting_down()))
-}
-
-fn shutting_down() -> ApiResponse {
-    ApiResponse { result: Err(ApiError::shutting_down()), used: RateLimitUsage::NOTHING }
+    translated.unwrap_or_else(|_| sbe.to_http(ApiError::shutting_down().into()))
 }
 
 /// The error for a known path with the wrong HTTP method.
 fn not_supported() -> ApiError {
-    ApiError::new(-1020, "This operation is not supported.").with_status(405)
+    ApiError::not_supported().with_status(405)
 }
 
-/// The error for an invalid `timeUnit`.
-pub fn time_unit_error() -> ApiError {
-    ApiError::new(-1194, "Invalid value for time unit; expected either MICROSECOND or MILLISECOND.")
+/// Reads the time unit that a header or a parameter names.
+pub(crate) fn time_unit(name: Option<&[u8]>) -> Result<TimeUnit, ApiError> {
+    let text = "Invalid value for time unit; expected either MICROSECOND or MILLISECOND.";
+    match name {
+        None => Ok(TimeUnit::Millisecond),
+        Some(name) if name.eq_ignore_ascii_case(b"MILLISECOND") => Ok(TimeUnit::Millisecond),
+        Some(name) if name.eq_ignore_ascii_case(b"MICROSECOND") => Ok(TimeUnit::Microsecond),
+        Some(_) => Err(ApiError::new(-1194, text)),
+    }
 }

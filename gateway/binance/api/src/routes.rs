@@ -5,16 +5,16 @@ use std::sync::Arc;
 
 use axum::extract::{ConnectInfo, Request, State};
 use axum::http::header::HOST;
-use axum::http::{HeaderMap, StatusCode, Uri};
-use axum::response::{IntoResponse, Response};
+use axum::http::{HeaderMap, Uri};
+use axum::response::Response;
 use gateway_core::Gateway;
 use gateway_core::error::ApiError;
 use gateway_core::gateway::ConnectionPermit;
 use gateway_core::json::TimeUnit;
-use gateway_core::state::limits::{ClientId, LimitScope};
-use gateway_core::wire::http::{decode, error_response, with_cors};
+use gateway_core::state::limits::{ClientId, LimitScope, PeerId};
+use gateway_core::wire::http::{decode, with_cors};
 use gateway_core::wire::listener::Peer;
-use gateway_core::wire::origin::{check_client_origin, check_operator};
+use gateway_core::wire::origin::{check_client_origin, check_operator, is_of_own_tool};
 use gateway_core::wire::websocket::UpgradeRequest;
 use protocol::{ApiKey, KeyKind};
 use websocket::Codec;
@@ -24,7 +24,7 @@ use crate::binary::Sbe;
 use crate::rest;
 use crate::socket_api::{self, CONNECT_WEIGHT, ConnectParams};
 use binance_streams::socket::Connection;
-use binance_streams::{Encoding, Route, Start};
+use binance_streams::{Route, Start, events};
 
 /// Bytes read from a socket at once, before other connections get their time slice. API requests come in
 /// bursts; control messages of streams do not.
@@ -82,14 +82,9 @@ fn stream_path(uri: &Uri) -> &str {
     uri.path().strip_prefix(SBE_PATH).unwrap_or(uri.path())
 }
 
-fn stream_encoding(uri: &Uri, headers: &HeaderMap) -> Encoding {
+fn wants_sbe_streams(uri: &Uri, headers: &HeaderMap) -> bool {
     let host = headers.get(HOST).and_then(|it| it.as_bytes().get(..SBE_HOST.len()));
-    match uri.path().starts_with(SBE_PATH)
-        || host.is_some_and(|it| it.eq_ignore_ascii_case(SBE_HOST))
-    {
-        true => Encoding::Sbe,
-        false => Encoding::Json,
-    }
+    uri.path().starts_with(SBE_PATH) || host.is_some_and(|it| it.eq_ignore_ascii_case(SBE_HOST))
 }
 
 /// Checks that a connection for SBE streams names an Ed25519 key. The key needs no permission.
@@ -99,7 +94,7 @@ fn check_sbe_key(gateway: &Gateway, headers: &HeaderMap) -> Result<ApiKey, ApiEr
         ApiError::new(error.code, text).with_status(401)
     };
     let key = headers.get(rest::KEY_HEADER).and_then(|it| ApiKey::new(it.to_str().ok()?).ok());
-    let key = key.ok_or_else(|| rejection(ApiError::new(-2014, "API-key format invalid.")))?;
+    let key = key.ok_or_else(|| rejection(ApiError::key_format()))?;
     let core = gateway.current_views().map_err(|_| ApiError::shutting_down())?;
     match core.views.accounts.keys.get(&key) {
         Some(it) if it.kind == KeyKind::Ed25519 => Ok(key),
@@ -108,67 +103,41 @@ fn check_sbe_key(gateway: &Gateway, headers: &HeaderMap) -> Result<ApiKey, ApiEr
 }
 
 fn unit_of(query: &str) -> Result<TimeUnit, ApiError> {
-    match query_value(query, "timeUnit") {
-        None => Ok(TimeUnit::Millisecond),
-        Some(unit) if unit.eq_ignore_ascii_case("millisecond") => Ok(TimeUnit::Millisecond),
-        Some(unit) if unit.eq_ignore_ascii_case("microsecond") => Ok(TimeUnit::Microsecond),
-        Some(_) => Err(rest::time_unit_error()),
-    }
-}
-
-/// Rejects a connection before the upgrade.
-fn reject(error: ApiError) -> Box<Response> {
-    let status = StatusCode::from_u16(error.status).unwrap_or(StatusCode::BAD_REQUEST);
-    Box::new(error_response(status, &error))
+    rest::time_unit(query_value(query, "timeUnit").as_deref().map(str::as_bytes))
 }
 
 /// Counts a connection attempt, or returns the rejection.
-fn count_connect(gateway: &Gateway, peer: &Peer) -> Result<(), Box<Response>> {
+fn count_connect(gateway: &Gateway, peer: &Peer) -> Result<(), ApiError> {
     if gateway.shared.is_stopping() {
-        return Err(reject(ApiError::shutting_down()));
+        return Err(ApiError::shutting_down());
     }
     if !gateway.options.rate_limits {
         return Ok(());
     }
     let now = gateway.orders(peer.placement.order_thread).state.now();
     gateway.shared.limits().connects.attempt(peer.address.ip(), now).map_err(|too_many| {
-        let mut error = ApiError::new(-1034, too_many.to_string()).with_status(429);
-        error.retry_after = Some(too_many.retry_after_seconds);
-        reject(error)
+        let error = ApiError::new(-1034, too_many.to_string()).with_status(429);
+        ApiError { retry_after: Some(too_many.retry_after_seconds), ..error }
     })
 }
 
-/// Counts a connection attempt, charges its weight and admits it, or returns the rejection.
-fn admit(
-    gateway: &Arc<Gateway>,
-    peer: &Peer,
-    weight: u32,
-) -> Result<ConnectionPermit, Box<Response>> {
-    admit_in(LimitScope::Spot, gateway, peer, weight)
+/// Charges the weight of a connection to the WebSocket API, or returns the rejection.
+fn charge_connect(api: &Api, peer: &Peer, id: PeerId) -> Result<(), ApiError> {
+    let gateway = &api.gateway;
+    let scope = api.table.scope;
+    let client = ClientId::of(id, None);
+    let now = gateway.orders(peer.placement.order_thread).state.now();
+    gateway.shared.limits().charge(scope, &client, CONNECT_WEIGHT, now)?;
+    Ok(())
 }
 
-/// Like `admit`, for the rate limits of either API.
-fn admit_in(
-    scope: LimitScope,
-    gateway: &Arc<Gateway>,
-    peer: &Peer,
-    weight: u32,
-) -> Result<ConnectionPermit, Box<Response>> {
+/// Counts a connection attempt and admits it, or returns the rejection.
+fn admit(gateway: &Arc<Gateway>, peer: &Peer) -> Result<ConnectionPermit, ApiError> {
     count_connect(gateway, peer)?;
-    let client = ClientId::of(peer.id(), None);
-    // A local client is counted per connection by default, so a new one has no counter to charge.
-    if weight > 0 && matches!(client, ClientId::Address(_)) && gateway.options.rate_limits {
-        let now = gateway.orders(peer.placement.order_thread).state.now();
-        gateway
-            .shared
-            .limits()
-            .charge(scope, &client, weight, now)
-            .map_err(|it| reject(it.into()))?;
-    }
     gateway.admit().ok_or_else(|| {
         let max = gateway.options.connections_max;
         let text = format!("Too many concurrent connections; current limit is '{max}'.");
-        reject(ApiError::new(-1034, text).with_status(503))
+        ApiError::new(-1034, text).with_status(503)
     })
 }
 
@@ -179,56 +148,46 @@ pub async fn socket_api_route(
     headers: HeaderMap,
     upgrade: UpgradeRequest,
     uri: Uri,
-) -> Response {
+) -> Result<Response, ApiError> {
     let (gateway, table, headers) = (&api.gateway, api.table, &headers);
-    if let Err(error) = check_client_origin(&gateway.options, &peer, headers) {
-        return *reject(error);
-    }
+    check_client_origin(&gateway.options, &peer, headers)?;
     let query = uri.query().unwrap_or("");
-    let unit = match unit_of(query) {
-        Ok(unit) => unit,
-        Err(error) => return error_response(StatusCode::BAD_REQUEST, &error),
-    };
-    let sbe = match Sbe::of_query(query) {
-        Ok(sbe) => sbe.filter(|_| table.scope == LimitScope::Spot),
-        Err(error) => return *reject(error),
-    };
+    let unit = unit_of(query)?;
+    let sbe = Sbe::of_query(query)?.filter(|_| table.scope == LimitScope::Spot);
     let cancel_on_disconnect = match query_value(query, "cancelOnDisconnect").as_deref() {
         Some("true") if table.scope == LimitScope::Futures => {
-            return *reject(socket_api::no_cancel_on_disconnect());
+            return Err(socket_api::no_cancel_on_disconnect());
         }
         Some("true") => true,
         None | Some("false") => false,
-        Some(_) => {
-            // Ignoring an invalid value would let the client believe that it is protected.
-            let error = ApiError::illegal("cancelOnDisconnect", "true|false");
-            return error_response(StatusCode::BAD_REQUEST, &error);
-        }
+        // Ignoring an invalid value would let the client believe that it is protected.
+        Some(_) => return Err(ApiError::illegal("cancelOnDisconnect", "true|false")),
     };
     let return_rate_limits = query_value(query, "returnRateLimits").as_deref() != Some("false");
-    let admitted = match admit_in(table.scope, gateway, &peer, CONNECT_WEIGHT) {
-        Ok(admitted) => admitted,
-        Err(response) => return *response,
-    };
+    let is_of_web_ui = is_web_ui_socket(&uri);
+    let id =
+        peer.id_of_request(is_of_web_ui || is_of_own_tool(headers, &gateway.options.addresses));
+    let admitted = admit(gateway, &peer)?;
+    charge_connect(&api, &peer, id)?;
     let connection = gateway.next_connection();
     let is_operator_allowed = check_operator(&gateway.options, &peer, headers).is_ok();
     let opened = ConnectParams {
         thread: peer.placement.order_thread,
-        peer: peer.id(),
+        peer: id,
         unit: if sbe.is_some() { TimeUnit::Microsecond } else { unit },
         sbe,
         return_rate_limits,
         connection,
         cancel_on_disconnect,
-        is_operator_allowed,
-        is_of_web_ui: is_web_ui_socket(&uri),
+        operator_address: is_operator_allowed.then_some(id.address),
+        is_of_web_ui,
     };
     let codec =
         Codec::new(websocket::Role::Server, gateway.options.request_bytes_max, REQUESTS_READ_BYTES);
-    upgrade.on_upgrade(codec, move |socket| async move {
+    Ok(upgrade.on_upgrade(codec, move |socket| async move {
         peer.fairness.on_upgrade();
         socket_api::serve(&api, socket, opened, &peer.fairness, admitted).await;
-    })
+    }))
 }
 
 /// Accepts a connection to the streams of spot.
@@ -238,28 +197,16 @@ pub async fn streams_route(
     headers: HeaderMap,
     upgrade: UpgradeRequest,
     uri: Uri,
-) -> Response {
+) -> Result<Response, ApiError> {
     let query = uri.query().unwrap_or("");
-    let unit = match unit_of(query) {
-        Ok(unit) => unit,
-        Err(error) => return error_response(StatusCode::BAD_REQUEST, &error),
-    };
+    let unit = unit_of(query)?;
     let is_combined = stream_path(&uri).starts_with("/stream");
     let names = stream_names(&uri);
-    let admitted = match admit(&api.gateway, &peer, 0) {
-        Ok(admitted) => admitted,
-        Err(response) => return *response,
-    };
-    let encoding = stream_encoding(&uri, &headers);
-    let sbe_key = match (encoding == Encoding::Sbe)
-        .then(|| check_sbe_key(&api.gateway, &headers))
-        .transpose()
-    {
-        Ok(key) => key,
-        Err(error) => return *reject(error),
-    };
+    let admitted = admit(&api.gateway, &peer)?;
+    let is_sbe = wants_sbe_streams(&uri, &headers);
+    let sbe_key = if is_sbe { Some(check_sbe_key(&api.gateway, &headers)?) } else { None };
     let start = Start { is_combined, names, unit, sbe_key, is_of_web_ui: is_web_ui_socket(&uri) };
-    let has_listen_keys = api.gateway.options.listen_keys && encoding == Encoding::Json;
+    let has_listen_keys = api.gateway.options.listen_keys && !is_sbe;
     let route = Route {
         stream_of: |name| name.stream.clone(),
         user_data: has_listen_keys.then(Vec::new),
@@ -276,11 +223,9 @@ pub fn open_streams(
     upgrade: UpgradeRequest,
     start: Start,
     route: Route,
-) -> Response {
-    match admit(&api.gateway, &peer, 0) {
-        Ok(admitted) => serve_streams(api, peer, upgrade, (start, route), admitted),
-        Err(response) => *response,
-    }
+) -> Result<Response, ApiError> {
+    let admitted = admit(&api.gateway, &peer)?;
+    serve_streams(api, peer, upgrade, (start, route), admitted)
 }
 
 fn serve_streams(
@@ -289,20 +234,17 @@ fn serve_streams(
     upgrade: UpgradeRequest,
     (start, route): (Start, Route),
     admitted: ConnectionPermit,
-) -> Response {
+) -> Result<Response, ApiError> {
     let codec = Codec::new(
         websocket::Role::Server,
         api.gateway.options.request_bytes_max,
         SUBSCRIPTION_READ_BYTES,
     );
-    let connection = match Connection::open(&api.streams, start, &route, &peer.fairness) {
-        Ok(connection) => connection,
-        Err(error) => return *reject(error),
-    };
-    upgrade.on_upgrade(codec, move |socket| async move {
+    let connection = Connection::open(&api.streams, start, route, &peer.fairness)?;
+    Ok(upgrade.on_upgrade(codec, move |socket| async move {
         peer.fairness.on_upgrade();
         connection.serve(socket, &peer.fairness, admitted).await;
-    })
+    }))
 }
 
 /// Serves streams as server-sent events.
@@ -311,29 +253,18 @@ pub async fn sse_route(
     ConnectInfo(peer): FromPeer,
     headers: HeaderMap,
     uri: Uri,
-) -> Response {
+) -> Result<Response, ApiError> {
     let query = uri.query().unwrap_or("");
-    let unit = match unit_of(query) {
-        Ok(unit) => unit,
-        Err(error) => return error_response(StatusCode::BAD_REQUEST, &error),
-    };
+    let unit = unit_of(query)?;
     // Browsers retry until the node is current, which must not use up their attempts.
     let is_counted =
         api.gateway.shared.is_stopping() || api.gateway.host.check_is_current().is_ok();
-    if is_counted && let Err(rejected) = count_connect(&api.gateway, &peer) {
-        return *rejected;
+    if is_counted {
+        count_connect(&api.gateway, &peer)?;
     }
     let names = stream_names_of("/stream", query);
     let header = headers.get("last-event-id").and_then(|it| it.to_str().ok()).map(str::to_owned);
     let last = header.or_else(|| query_value(query, "lastEventId"));
-    let response = binance_streams::events::handle(
-        Arc::clone(&api.streams),
-        query,
-        names,
-        last,
-        unit,
-        peer.fairness,
-    )
-    .await;
-    with_cors(response.into_response())
+    let streams = Arc::clone(&api.streams);
+    Ok(with_cors(events::handle(streams, query, names, last, unit, peer.fairness).await))
 }

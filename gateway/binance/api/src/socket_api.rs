@@ -4,6 +4,7 @@
 //! all queued output with one flush.
 
 use std::cell::Cell;
+use std::net::IpAddr;
 use std::sync::Arc;
 
 use gateway_core::Gateway;
@@ -14,7 +15,7 @@ use gateway_core::options::Time;
 use gateway_core::request_log::{LoggedRequest, Received, Unparsed, Via};
 use gateway_core::state::OrderCore;
 use gateway_core::state::disconnect::DisconnectProtection;
-use gateway_core::state::limits::{ClientId, LimitScope, PeerId, RateLimitUsage};
+use gateway_core::state::limits::{LimitScope, PeerId, RateLimitUsage};
 use gateway_core::state::stale::RequestFaults;
 use gateway_core::wire::fairness::{Fairness, Fault};
 use gateway_core::wire::intercept::Interceptor;
@@ -26,7 +27,7 @@ use gateway_core::wire::websocket::ClientSocket;
 use methods::Method;
 use parking_lot::{Mutex, MutexGuard};
 use protocol::command::key_permission;
-use protocol::{ApiKey, Stamp};
+use protocol::{AccountId, ApiKey, Stamp};
 use tokio::time::Instant;
 use websocket::{Codec, InvalidFrame, Message};
 
@@ -36,10 +37,11 @@ use crate::credentials::{Credentials, session_key};
 use crate::endpoint::{Caller, Endpoint};
 use crate::params::Params;
 use crate::payload::payload_of_ws;
-use crate::rate_limit_key::{over_the_limit, rate_limit_key};
+use crate::rate_limit_key::rate_limit_key;
 use crate::reply::{self, ApiResponse, Reply, SbeReply, socket_response};
 use crate::request::{
-    Dispatch, LOGON, Request, SUBSCRIBE, check_session_names, session_methods, sign_in,
+    Dispatch, LOGON, Request, SUBSCRIBE, charge_weight, check_session_names, session_methods,
+    sign_in,
 };
 use crate::socket_frame::{Frame, checked_id, logged_params, parse_frame};
 use crate::subscriptions::{Subscription, UserSubscriptions};
@@ -65,8 +67,8 @@ pub struct ConnectParams {
     pub connection: u64,
     /// Open orders are canceled when the connection ends.
     pub cancel_on_disconnect: bool,
-    /// The client's address and origin may use operator methods.
-    pub is_operator_allowed: bool,
+    /// The client's address, if operators may connect from there.
+    pub operator_address: Option<IpAddr>,
     pub is_of_web_ui: bool,
 }
 
@@ -224,28 +226,6 @@ fn naming_stream_path(error: ApiError, scope: LimitScope) -> ApiError {
     ApiError { message, ..error }.with_advice(&format!("for market streams, connect to {path}"))
 }
 
-fn not_supported() -> ApiError {
-    ApiError::new(-1020, "This operation is not supported.")
-}
-
-/// Charges the rate-limit key, unless it is exempt.
-fn charge(
-    core: &mut OrderCore,
-    scope: LimitScope,
-    limit_key: (ClientId, bool),
-    weight: u32,
-) -> Result<RateLimitUsage, ApiError> {
-    let now = core.state.now();
-    match limit_key {
-        (_, true) => Ok(RateLimitUsage::NOTHING),
-        (client, false) => {
-            let charged = core.state.shared.limits().charge(scope, &client, weight, now);
-            let weights = charged.map_err(|it| over_the_limit(scope, it))?;
-            Ok(RateLimitUsage { weights, ..RateLimitUsage::NOTHING })
-        }
-    }
-}
-
 /// One connection's state.
 struct Session<'a> {
     api: &'a Api,
@@ -321,18 +301,34 @@ impl Session<'_> {
         }
     }
 
+    /// Charges the sender of a request, unless it is exempt from rate limits.
+    fn charge(
+        &self,
+        core: &OrderCore,
+        credentials: &Credentials<'_>,
+        weight: u32,
+    ) -> Result<RateLimitUsage, ApiError> {
+        let (client, is_exempt) =
+            rate_limit_key(&core.state, self.connect_params.peer, credentials);
+        let mut used = RateLimitUsage::NOTHING;
+        if !is_exempt {
+            charge_weight(
+                core,
+                self.api.table.scope,
+                &client,
+                weight,
+                core.state.now(),
+                &mut used,
+            )?;
+        }
+        Ok(used)
+    }
+
     /// Rejects a request that cannot be parsed, and charges the minimum weight.
     fn reject(&mut self, core: &mut OrderCore, id: &str, error: ApiError) {
-        let limit_key = match self.logged_on {
-            Some(_) => {
-                rate_limit_key(&core.state, self.connect_params.peer, &self.session_credentials())
-            }
-            None => (ClientId::unproven(self.connect_params.peer, None), false),
-        };
         self.begin_logging(core, "an unreadable request", None, None, None, std::iter::empty());
-        let scope = self.api.table.scope;
-        let error = charge(core, scope, limit_key, 1).err().unwrap_or(error);
-        self.respond(id, ApiResponse { result: Err(error), used: RateLimitUsage::NOTHING }, false);
+        let error = self.charge(core, &self.session_credentials(), 1).err().unwrap_or(error);
+        self.respond(id, error.into(), false);
     }
 
     #[inline]
@@ -355,6 +351,7 @@ impl Session<'_> {
             key,
             session: self.logged_on.map(|(caller, _)| caller.key),
             unparsed,
+            is_faulted: core.request_faults.replaces_response,
         };
         let state = &core.state;
         self.logged.set(log.begin(&state.accounts, &state.market, state.now(), &received, params));
@@ -416,13 +413,7 @@ impl Session<'_> {
         if let (Ok(Frame { params: Ok(params), .. }), Err(error)) =
             (parse_frame(text), &response.result)
         {
-            console::record_rejection(
-                &core.state,
-                method.label(),
-                &params,
-                (None, Some(account)),
-                error,
-            );
+            console::record_rejection(&core.state, method.label(), &params, account, error);
         }
         self.respond(id, *response, with_limits);
         Some(())
@@ -512,7 +503,10 @@ impl Session<'_> {
                 }
                 Dispatch::AwaitsCommand if self.protection.covers_all() => {
                     self.record_validity(None);
-                    self.protect(core, &params);
+                    // A command was sent, so the signer is verified.
+                    if let Some(account) = request.credentials.account(&core.state) {
+                        self.protection.sent(account);
+                    }
                 }
                 Dispatch::AwaitsCommand => self.record_validity(None),
                 Dispatch::AwaitsQuery => self.has_queried = true,
@@ -532,24 +526,14 @@ impl Session<'_> {
         credentials: Credentials<'_>,
         with_limits: bool,
     ) {
-        let used = match charge(
-            core,
-            self.api.table.scope,
-            rate_limit_key(&core.state, self.connect_params.peer, &credentials),
-            SESSION_WEIGHT,
-        ) {
+        let used = match self.charge(core, &credentials, SESSION_WEIGHT) {
             Ok(used) => used,
-            Err(error) => {
-                let response = ApiResponse { result: Err(error), used: RateLimitUsage::NOTHING };
-                return self.respond(id, response, with_limits);
-            }
+            Err(error) => return self.respond(id, error.into(), with_limits),
         };
+
         let Some(method) = method else {
-            return self.respond(
-                id,
-                ApiResponse { result: Err(not_supported()), used },
-                with_limits,
-            );
+            let result = Err(ApiError::not_supported());
+            return self.respond(id, ApiResponse { result, used }, with_limits);
         };
         if let Some(action) = query::listen_key_action(method)
             && core.state.shared.options.listen_keys
@@ -572,13 +556,9 @@ impl Session<'_> {
         if let Err(error) = &result
             && [LOGON.method, SUBSCRIBE.method].contains(&method)
         {
-            console::record_rejection(
-                &core.state,
-                method.label(),
-                params,
-                (params.get("apiKey"), None),
-                error,
-            );
+            let named = Credentials { key: params.get("apiKey"), ..Credentials::none() };
+            let account = named.account(&core.state).unwrap_or(AccountId::NONE);
+            console::record_rejection(&core.state, method.label(), params, account, error);
         }
         self.respond(id, ApiResponse { result, used }, with_limits);
     }
@@ -591,25 +571,11 @@ impl Session<'_> {
 
     fn move_clock(&mut self, core: &mut OrderCore, id: &str, params: &Params<'_>) {
         let reply = || self.reply(id, false);
-        match clock::move_clock(
-            &self.api.gateway,
-            self.connect_params.is_operator_allowed,
-            self.connect_params.peer.address,
-            params,
-            reply,
-        ) {
+        let from = self.connect_params.operator_address;
+        match clock::move_clock(&self.api.gateway, from, params, reply) {
             Ok(()) => self.record_validity(None),
             Err(error) => self.reject(core, id, error),
         }
-    }
-
-    /// Enables cancel on disconnect for the request's account. A command was sent, so the signer is verified.
-    fn protect(&mut self, core: &OrderCore, params: &Params<'_>) {
-        let named = params.get("apiKey").and_then(|key| ApiKey::new(key).ok());
-        let signed =
-            named.and_then(|key| core.state.accounts.keys.get(&key)).map(|key| key.account);
-        let account = signed.or(self.logged_on.map(|(caller, _)| caller.account));
-        account.into_iter().for_each(|account| self.protection.sent(account));
     }
 
     /// Logs the session off if its key was deleted or replaced.
@@ -638,7 +604,7 @@ impl Session<'_> {
                 | Method::SessionSubscriptions
         );
         if self.subscriptions.is_none() && is_about_subscriptions {
-            return Err(not_supported());
+            return Err(ApiError::not_supported());
         }
         check_session_names(method, params)?;
         core.catch_up().map_err(|_| ApiError::shutting_down())?;
@@ -649,7 +615,7 @@ impl Session<'_> {
                 if requested == Some(true) && self.api.table.scope == LimitScope::Futures {
                     return Err(no_cancel_on_disconnect());
                 }
-                let caller = sign_in(core, &LOGON, params, credentials, self.connect_params.peer)?;
+                let caller = sign_in(core, &LOGON, params, credentials)?;
                 if session_key(&core.state, caller)?.may(key_permission::TRADE) {
                     self.protection.logged_on(caller.account, requested);
                 } else if requested == Some(true) {
@@ -660,16 +626,9 @@ impl Session<'_> {
             }
             // Its notices exist only in JSON.
             Method::ConsoleLogon if self.sbe.is_none() => {
-                let ConnectParams { connection, is_operator_allowed, peer, .. } =
-                    self.connect_params;
-                let caller = console::log_on(
-                    &mut core.state,
-                    connection,
-                    is_operator_allowed,
-                    peer.address,
-                    &self.outbox,
-                    params,
-                )?;
+                let ConnectParams { connection, operator_address: from, .. } = self.connect_params;
+                let caller =
+                    console::log_on(&mut core.state, connection, from, &self.outbox, params)?;
                 self.logged_on = Some((caller, now));
                 Ok(self.status(core))
             }
@@ -701,8 +660,7 @@ impl Session<'_> {
                 self.subscribe(core, caller, params, true)
             }
             Method::SubscribeWithSignature => {
-                let caller =
-                    sign_in(core, &SUBSCRIBE, params, credentials, self.connect_params.peer)?;
+                let caller = sign_in(core, &SUBSCRIBE, params, credentials)?;
                 self.subscribe(core, caller, params, false)
             }
             Method::Unsubscribe => {
@@ -711,7 +669,7 @@ impl Session<'_> {
                 self.subscriptions()?.unsubscribe(self.connect_params.connection, id, now)?;
                 Ok("{}".to_owned())
             }
-            _ => Err(not_supported()),
+            _ => Err(ApiError::not_supported()),
         }
     }
 
@@ -741,7 +699,7 @@ impl Session<'_> {
     }
 
     fn subscriptions(&self) -> Result<MutexGuard<'_, dyn UserSubscriptions + 'static>, ApiError> {
-        self.subscriptions.map(Mutex::lock).ok_or_else(not_supported)
+        self.subscriptions.map(Mutex::lock).ok_or_else(ApiError::not_supported)
     }
 
     fn subscription_ids(&self) -> Vec<u32> {
@@ -752,16 +710,10 @@ impl Session<'_> {
 
     fn status(&self, core: &OrderCore) -> String {
         Json::of(self.connect_params.unit, |json| {
-            match &self.logged_on {
-                Some((caller, since)) => {
-                    json.text_field("apiKey", caller.key.as_str());
-                    json.time_field("authorizedSince", *since);
-                }
-                None => {
-                    json.null_field("apiKey");
-                    json.null_field("authorizedSince");
-                }
-            }
+            let key = self.logged_on.as_ref().map(|(caller, _)| caller.key.as_str());
+            let since = self.logged_on.map(|(_, since)| since);
+            json.field_or_null("apiKey", key, Json::text_field);
+            json.field_or_null("authorizedSince", since, Json::time_field);
             json.time_field("connectedSince", self.connected);
             json.flag_field("returnRateLimits", self.connect_params.return_rate_limits);
             // Ours: shown only if the client enabled it.

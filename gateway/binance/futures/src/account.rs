@@ -2,8 +2,7 @@
 
 use accounts::{Account, IncomeKind, MarginSummary, PositionFigures};
 use binance_api::endpoint::Call;
-use binance_api::history_query::bounded;
-use binance_api::market_data::rate_limit;
+use binance_api::history_query::range_too_old;
 use gateway_core::error::ApiError;
 use gateway_core::json::Json;
 use gateway_core::state::Views;
@@ -13,6 +12,7 @@ use protocol::command::account_permission;
 use protocol::futures::{MarginType, PositionSide};
 use protocol::{Amount, RateLimitKind};
 
+use crate::exchange_info::rate_limit_rule;
 use crate::fields::Fields;
 use crate::order_json::symbol;
 use crate::read::{self, LIMIT_MAX};
@@ -86,9 +86,7 @@ fn status(views: &Views, call: &Call<'_>, version: Version) -> QueryResult {
             }
             json.time_field("updateTime", margin.updated);
         });
-        json.array_field("positions", |json| {
-            rows.iter().for_each(|row| json.object(|json| account_position(json, row, version)));
-        });
+        json.objects_field("positions", &rows, |json, row| account_position(json, row, version));
     }))
 }
 
@@ -271,15 +269,7 @@ pub(crate) fn commission_rates(views: &Views, call: &Call<'_>) -> QueryResult {
 pub(crate) fn order_limits(_: &Views, call: &Call<'_>) -> QueryResult {
     let rules = call.shared.limits().rules(LimitScope::Futures);
     let rules = rules.of(RateLimitKind::Orders);
-    Ok(Json::objects(call.unit, rules, |json, rule| {
-        rate_limit(
-            json,
-            rule.kind.as_str(),
-            rule.interval.as_str(),
-            rule.interval_count,
-            rule.limit,
-        );
-    }))
+    Ok(Json::objects(call.unit, rules, rate_limit_rule))
 }
 
 const fn income_type(kind: IncomeKind) -> &'static str {
@@ -306,13 +296,20 @@ pub(crate) fn income(views: &Views, call: &Call<'_>) -> QueryResult {
     }
     let named = params.has("symbol").then(|| read::contract(&views.market, params)).transpose()?;
     let page = read::recent_page(call, None, read::limit(params, 100, LIMIT_MAX)?)?;
-    let rows = read::account(views, call)?.futures.income.iter().filter(|row| {
+    let income = &read::account(views, call)?.futures.income;
+    let rows = income.iter().filter(|row| {
         named.is_none_or(|(instrument, _)| instrument.id == row.instrument)
             && params.get("incomeType").is_none_or(|it| it == income_type(row.kind))
             && page.holds(0, row.stamp)
     });
     // Binance has removed the parameter `page`, so it has no effect here either.
-    let rows = bounded(rows, page.is_from_start, page.limit);
+    let rows = page.cut(rows);
+    let reaches_evicted = income.len() >= views.retention.income_max()
+        && income.front().is_some_and(|oldest| page.start <= oldest.stamp)
+        && (page.is_from_start || rows.len() < page.limit);
+    if reaches_evicted {
+        return Err(range_too_old("income rows"));
+    }
     Ok(Json::objects(call.unit, rows, |json, row| {
         let wallet = views.market.wallets().find(|(wallet, _)| *wallet == row.asset);
         let trade = if row.trade.0 == 0 { String::new() } else { row.trade.0.to_string() };
@@ -341,7 +338,7 @@ pub(crate) fn margin_changes(views: &Views, call: &Call<'_>) -> QueryResult {
             && page.holds(0, row.stamp)
             && wanted.is_none_or(|it| it == type_of(row.amount))
     });
-    Ok(Json::objects(call.unit, bounded(rows, page.is_from_start, page.limit), |json, row| {
+    Ok(Json::objects(call.unit, page.cut(rows), |json, row| {
         json.text_field("symbol", contract.symbol());
         json.number_field("type", type_of(row.amount));
         json.text_field("deltaType", "USER_ADJUST");

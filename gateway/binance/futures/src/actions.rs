@@ -84,14 +84,8 @@ fn send_each(
                 }
             }
             Err(error) => {
-                let sender = (None, Some(account));
-                console::record_rejection(
-                    &core.state,
-                    request.name,
-                    request.call.params,
-                    sender,
-                    &error,
-                );
+                let params = request.call.params;
+                console::record_rejection(&core.state, request.name, params, account, &error);
                 slot.fill(Err(error), None);
             }
         }

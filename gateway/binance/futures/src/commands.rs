@@ -7,7 +7,6 @@ use gateway_core::state::OrderState;
 use gateway_core::wire::QUOTE_SUBSTITUTE;
 use protocol::command::{CancelAllOrders, CancelNamedOrder, ClientOrderId};
 use protocol::futures::*;
-use protocol::rules::RULES_STRICT_FUTURES;
 use protocol::{AlgoId, Amount, CancelRestrictions, Command, OrderId};
 use serde_json::value::RawValue;
 
@@ -41,18 +40,12 @@ fn action(command: Command, is_ack: bool) -> Action {
 }
 
 /// Returns the plain command if the extended one adds nothing to it.
-fn shortest<P, E>(state: &OrderState, plain: P, extended: E) -> Result<Command, ApiError>
+fn shortest<P, E>(plain: P, extended: E) -> Command
 where
     P: Copy + Into<Command>,
     E: From<P> + PartialEq + Into<Command>,
 {
-    if extended == E::from(plain) {
-        Ok(plain.into())
-    } else if state.rules_version < RULES_STRICT_FUTURES {
-        Err(ApiError::new(-1020, "This option works once all nodes of the cluster are upgraded."))
-    } else {
-        Ok(extended.into())
-    }
+    if extended == E::from(plain) { plain.into() } else { extended.into() }
 }
 
 fn one(command: impl Into<Command>) -> ActionsResult {
@@ -74,7 +67,7 @@ fn new_order(
     let envelope = call.envelope();
     let plain = NewContractOrder { envelope, request, position_side, is_reduce_only, dry_run };
     let extended = ContractOrderWithOptions { options: order.options(call.now)?, ..plain.into() };
-    Ok(action(shortest(state, plain, extended)?, order.wants_ack()?))
+    Ok(action(shortest(plain, extended), order.wants_ack()?))
 }
 
 fn modification(
@@ -103,7 +96,7 @@ fn modification(
         has_modify_id: modify_id.is_some(),
         modify_id: modify_id.unwrap_or(0),
     };
-    Ok(action(shortest(state, plain, extended)?, false))
+    Ok(action(shortest(plain, extended), false))
 }
 
 fn cancellation(
@@ -215,11 +208,8 @@ pub(crate) fn set_countdown(state: &OrderState, call: &Call<'_>) -> ActionsResul
 pub(crate) fn place_algo(state: &OrderState, call: &Call<'_>) -> ActionsResult {
     let order = OrderParams::new(state, call.params, call.account()?)?;
     let plain = NewAlgoOrder { envelope: call.envelope(), request: order.algo_order()? };
-    one(shortest(
-        state,
-        plain,
-        AlgoOrderWithOptions { options: order.options(call.now)?, ..plain.into() },
-    )?)
+    let extended = AlgoOrderWithOptions { options: order.options(call.now)?, ..plain.into() };
+    one(shortest(plain, extended))
 }
 
 pub(crate) fn cancel_algo(state: &OrderState, call: &Call<'_>) -> ActionsResult {

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use accounts::limits::Rule;
 use binance_api::endpoint::Call;
 use binance_api::market_data::rate_limit;
 use gateway_core::error::ApiError;
@@ -27,23 +28,15 @@ pub(crate) fn exchange_info(views: &Views, call: &Call<'_>) -> Result<String, Ap
         json.text_field("timezone", "UTC");
         json.time_field("serverTime", call.now);
         json.text_field("futuresType", "U_MARGINED");
-        json.array_field("rateLimits", |json| {
-            for rule in call.shared.limits().rules(LimitScope::Futures).iter() {
-                let (kind, interval) = (rule.kind.as_str(), rule.interval.as_str());
-                json.object(|json| {
-                    rate_limit(json, kind, interval, rule.interval_count, rule.limit)
-                });
-            }
-        });
+        let rules = call.shared.limits().rules(LimitScope::Futures);
+        json.objects_field("rateLimits", rules.iter(), rate_limit_rule);
         json.array_field("exchangeFilters", |_| {});
         json.objects_field("assets", assets, |json, asset| {
             json.text_field("asset", asset);
             json.flag_field("marginAvailable", true);
             json.text_field("autoAssetExchange", "0");
         });
-        json.array_field("symbols", |json| {
-            contracts().for_each(|listed| json.object(|json| symbol(json, listed)));
-        });
+        json.objects_field("symbols", contracts(), symbol);
     }))
 }
 
@@ -172,4 +165,8 @@ pub(crate) fn leverage_brackets(views: &Views, call: &Call<'_>) -> Result<String
             json.trimmed_number_field("cum", range.deduction.0);
         });
     }))
+}
+
+pub(crate) fn rate_limit_rule(json: &mut Json, rule: &Rule) {
+    rate_limit(json, rule.kind.as_str(), rule.interval.as_str(), rule.interval_count, rule.limit);
 }

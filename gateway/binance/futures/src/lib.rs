@@ -30,6 +30,7 @@ use gateway_core::Gateway;
 
 pub use actions::too_many_futures_orders;
 pub use endpoints::FUTURES;
+pub use rejection::of_any_command;
 pub use routes::{has_path, routes};
 
 /// Adds the futures API to a gateway.

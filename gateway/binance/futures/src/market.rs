@@ -1,7 +1,7 @@
 //! Market data of contracts: books, trades, candles, tickers, mark prices and funding rates.
 
 use binance_api::endpoint::Call;
-use binance_api::history_query::{HistoryResponse, bounded};
+use binance_api::history_query::HistoryResponse;
 use binance_api::market_data;
 use binance_api::params::Params;
 use gateway_core::error::ApiError;
@@ -35,7 +35,8 @@ pub(crate) fn depth_weight(params: &Params<'_>) -> u32 {
 }
 
 pub(crate) fn depth(views: &Views, call: &Call<'_>) -> QueryResult {
-    let depth = &read::contract(&views.market, call.params)?.0.depth;
+    let (instrument, _) = read::contract(&views.market, call.params)?;
+    let depth = &instrument.depth;
     if let Some(limit) = call.params.integer("limit")?.filter(|it| !DEPTH_LIMITS.contains(it)) {
         return Err(ApiError::new(-4021, format!("'{limit}' is not valid depth limit.")));
     }
@@ -43,7 +44,7 @@ pub(crate) fn depth(views: &Views, call: &Call<'_>) -> QueryResult {
     Ok(Json::of(call.unit, |json| {
         json.number_field("lastUpdateId", depth.last_update().0);
         json.time_field("E", call.now);
-        json.time_field("T", views.stamp);
+        json.time_field("T", market_data::price_time(views, call, instrument));
         json.array_field("bids", |json| market_data::levels(json, depth, Side::Buy, limit));
         json.array_field("asks", |json| market_data::levels(json, depth, Side::Sell, limit));
     }))
@@ -51,33 +52,17 @@ pub(crate) fn depth(views: &Views, call: &Call<'_>) -> QueryResult {
 
 pub(crate) fn recent_trades(views: &Views, call: &Call<'_>) -> HistoryResult {
     let limit = read::limit(call.params, LIMIT_DEFAULT, LIMIT_MAX)?;
-    Ok(market_data::trades_of(
-        views,
-        call,
-        read::contract(&views.market, call.params)?.0,
-        None,
-        limit,
-    ))
+    Ok(market_data::trades_of(views, call, instrument(views, call)?, None, limit))
 }
 
 pub(crate) fn historical_trades(views: &Views, call: &Call<'_>) -> HistoryResult {
     let (from, limit) = (call.params.integer("fromId")?, read::limit(call.params, 100, 500)?);
-    Ok(market_data::trades_of(
-        views,
-        call,
-        read::contract(&views.market, call.params)?.0,
-        from,
-        limit,
-    ))
+    Ok(market_data::trades_of(views, call, instrument(views, call)?, from, limit))
 }
 
 pub(crate) fn aggregate_trades(views: &Views, call: &Call<'_>) -> HistoryResult {
     read::limit(call.params, LIMIT_DEFAULT, LIMIT_MAX)?;
-    market_data::aggregates_of(
-        views,
-        call,
-        read::contract(&views.market, call.params).map(|listed| listed.0),
-    )
+    market_data::aggregates_of(views, call, instrument(views, call))
 }
 
 pub(crate) fn candles_weight(params: &Params<'_>) -> u32 {
@@ -114,7 +99,7 @@ fn candles_of(views: &Views, call: &Call<'_>, instrument: &Instrument) -> Histor
 }
 
 pub(crate) fn candles(views: &Views, call: &Call<'_>) -> HistoryResult {
-    candles_of(views, call, read::contract(&views.market, call.params)?.0)
+    candles_of(views, call, instrument(views, call)?)
 }
 
 /// A pair has only its perpetual contract, so these are that contract's candles.
@@ -139,7 +124,7 @@ fn price_candles(call: &Call<'_>, instrument: &Instrument, series: PriceSeries) 
 }
 
 pub(crate) fn mark_candles(views: &Views, call: &Call<'_>) -> HistoryResult {
-    price_candles(call, read::contract(&views.market, call.params)?.0, PriceSeries::Mark)
+    price_candles(call, instrument(views, call)?, PriceSeries::Mark)
 }
 
 pub(crate) fn index_candles(views: &Views, call: &Call<'_>) -> HistoryResult {
@@ -147,7 +132,7 @@ pub(crate) fn index_candles(views: &Views, call: &Call<'_>) -> HistoryResult {
 }
 
 pub(crate) fn premium_candles(views: &Views, call: &Call<'_>) -> HistoryResult {
-    price_candles(call, read::contract(&views.market, call.params)?.0, PriceSeries::Ratio)
+    price_candles(call, instrument(views, call)?, PriceSeries::Ratio)
 }
 
 /// Responds with an object if the request names a symbol, and otherwise with a list for all contracts.
@@ -184,11 +169,11 @@ pub(crate) fn funding_rates(views: &Views, call: &Call<'_>) -> QueryResult {
     let mut rows = Vec::new();
     for (_, contract) in read::contracts(views, call.params)? {
         let fundings = contract.fundings.iter().filter(|it| page.holds(0, it.time));
-        let fundings = bounded(fundings, page.is_from_start, page.limit);
+        let fundings = page.cut(fundings);
         rows.extend(fundings.into_iter().map(|funding| (contract.symbol(), funding)));
     }
     rows.sort_by_key(|(_, funding)| funding.time);
-    let rows = bounded(rows.into_iter(), page.is_from_start, page.limit);
+    let rows = page.cut(rows.into_iter());
     Ok(Json::objects(call.unit, rows, |json, (symbol, funding)| {
         json.text_field("symbol", symbol);
         json.rate_field("fundingRate", funding.rate);
@@ -213,14 +198,14 @@ pub(crate) fn day_ticker(views: &Views, call: &Call<'_>) -> QueryResult {
 pub(crate) fn price_ticker(views: &Views, call: &Call<'_>) -> QueryResult {
     one_or_all(views, call, &|json, (instrument, _)| {
         json.decimal_field("price", instrument.ticker_price().unwrap_or(Price::ZERO));
-        json.time_field("time", views.stamp);
+        json.time_field("time", market_data::price_time(views, call, instrument));
     })
 }
 
 pub(crate) fn book_ticker(views: &Views, call: &Call<'_>) -> QueryResult {
     one_or_all(views, call, &|json, (instrument, _)| {
         market_data::best(instrument)(json);
-        json.time_field("time", views.stamp);
+        json.time_field("time", market_data::price_time(views, call, instrument));
         json.number_field("lastUpdateId", instrument.depth.last_update().0);
     })
 }
@@ -230,4 +215,10 @@ pub(crate) fn open_interest(views: &Views, call: &Call<'_>) -> QueryResult {
         json.decimal_field("openInterest", contract.open_interest);
         json.time_field("time", call.now);
     })
+}
+
+/// Returns the instrument of the contract that the parameter `symbol` names.
+fn instrument<'a>(views: &'a Views, call: &Call<'_>) -> Result<&'a Instrument, ApiError> {
+    let (instrument, _) = read::contract(&views.market, call.params)?;
+    Ok(instrument)
 }

@@ -4,8 +4,8 @@ use std::borrow::Cow;
 
 use accounts::{Account, Order};
 use binance_api::endpoint::Call;
-use binance_api::history_query::{HistoryResponse, bounded};
-use binance_api::not_found::not_found;
+use binance_api::history_query::{CODE_TOO_OLD, HistoryResponse, range_too_old};
+use binance_api::not_found::{id_not_found, not_found};
 use binance_api::open_orders;
 use gateway_core::error::ApiError;
 use gateway_core::json::Json;
@@ -21,12 +21,21 @@ type QueryResult = Result<String, ApiError>;
 fn named_order<'a>(views: &'a Views, call: &Call<'_>) -> Result<Cow<'a, Order>, ApiError> {
     let (account, instrument) = (call.account()?, read::contract(&views.market, call.params)?.0.id);
     let (id, name) = read::identifiers(call.params, "orderId", "origClientOrderId")?;
-    let found = match id {
-        0 => views.accounts.find_named(account, instrument, &name),
-        id => views.accounts.find(account, instrument, OrderId(id)),
+    let accounts = &views.accounts;
+    if id == 0 {
+        return accounts
+            .find_named(account, instrument, &name)
+            .ok_or_else(|| not_found(views, call));
+    }
+    let Some(order) = accounts.find(account, instrument, OrderId(id)) else {
+        let absence = accounts.absence(account, instrument, OrderId(id));
+        return Err(id_not_found(views, call, absence, false));
     };
-    let found = found.filter(|order| name.is_empty() || order.client_order_id == name);
-    found.ok_or_else(|| not_found(views, call))
+    if name.is_empty() || order.client_order_id == name {
+        Ok(order)
+    } else {
+        Err(not_found(views, call))
+    }
 }
 
 pub(crate) fn order(views: &Views, call: &Call<'_>) -> QueryResult {
@@ -35,9 +44,10 @@ pub(crate) fn order(views: &Views, call: &Call<'_>) -> QueryResult {
 }
 
 pub(crate) fn open_order(views: &Views, call: &Call<'_>) -> QueryResult {
-    match named_order(views, call)?.is_open() {
-        true => order(views, call),
-        false => Err(ApiError::no_such_order()),
+    match named_order(views, call) {
+        Ok(found) if found.is_open() => order(views, call),
+        Err(error) if error.code != CODE_TOO_OLD => Err(error),
+        _ => Err(ApiError::no_such_order()),
     }
 }
 
@@ -62,16 +72,10 @@ pub(crate) fn all_orders(views: &Views, call: &Call<'_>) -> QueryResult {
     let page = read::week_page(call, "orderId")?;
     let mut orders = Vec::new();
     for (instrument, _) in contracts {
-        let all = views.accounts.orders_on(account.id, instrument.id);
-        let selected = all.filter(|order| page.holds(order.id.0, order.created));
-        orders.extend(bounded(selected, page.is_from_start, page.limit));
+        orders.extend(views.accounts.orders_in(account.id, instrument.id, &page));
     }
     orders.sort_unstable_by_key(|order| order.id);
-    order_history(
-        views,
-        call,
-        bounded(orders.iter().map(Cow::as_ref), page.is_from_start, page.limit),
-    )
+    order_history(views, call, page.cut(orders.iter().map(Cow::as_ref)))
 }
 
 /// Returns the account, and a test of whether the request selects a contract.
@@ -103,7 +107,7 @@ pub(crate) fn liquidation_orders(views: &Views, call: &Call<'_>) -> QueryResult 
             && is_selected(order.instrument)
             && page.holds(0, order.created)
     });
-    order_history(views, call, bounded(orders, page.is_from_start, page.limit))
+    order_history(views, call, page.cut(orders))
 }
 
 pub(crate) fn algo_order(views: &Views, call: &Call<'_>) -> QueryResult {
@@ -134,7 +138,7 @@ pub(crate) fn all_algo_orders(views: &Views, call: &Call<'_>) -> QueryResult {
         .futures
         .algos()
         .filter(|algo| is_selected(algo.request.instrument) && page.holds(algo.id.0, algo.created));
-    let algos = bounded(algos, page.is_from_start, page.limit);
+    let algos = page.cut(algos);
     Ok(Json::objects(call.unit, algos, |json, algo| queried_algo_order(json, views, algo)))
 }
 
@@ -148,19 +152,22 @@ pub(crate) fn trades(views: &Views, call: &Call<'_>) -> QueryResult {
     if params.has("fromId") && (params.has("startTime") || params.has("endTime")) {
         return Err(ApiError::bad_combination());
     }
-    let (page, order) = (read::week_page(call, "fromId")?, params.integer("orderId")?);
+    let page = read::week_page(call, "fromId")?;
+    let order = params.integer("orderId")?.map(OrderId);
+    // Without a range, a client asks only for the newest fills.
+    let has_range =
+        ["startTime", "endTime", "fromId", "orderId"].into_iter().any(|name| params.has(name));
     let mut fills = Vec::new();
     for (instrument, contract) in contracts {
-        let all =
-            account.on(instrument.id).into_iter().flat_map(|activity| activity.contract_fills());
-        let selected = all.filter(|(fill, _)| {
-            order.is_none_or(|order| fill.order.0 == order) && page.holds(fill.trade.0, fill.stamp)
-        });
-        let selected = selected.map(|(fill, result)| (fill, result, contract));
-        fills.extend(bounded(selected, page.is_from_start, page.limit));
+        let found = views.accounts.fills_in(account.id, instrument.id, order, &page);
+        if has_range && !found.is_complete {
+            return Err(range_too_old("fills"));
+        }
+        let found = found.fills.into_iter();
+        fills.extend(found.filter_map(|(fill, outcome)| Some((fill, outcome?, contract))));
     }
     fills.sort_by_key(|(fill, ..)| fill.stamp);
-    let fills = bounded(fills.into_iter(), page.is_from_start, page.limit);
+    let fills = page.cut(fills.into_iter());
     Ok(Json::objects(call.unit, fills, |json, (fill, result, contract)| {
         let asset = contract.definition.margin_asset.as_str();
         json.text_field("symbol", contract.symbol());

@@ -11,6 +11,12 @@ use crate::fields::trimmed;
 
 /// Returns the error for a rejected command. Reasons that futures share with spot have spot's error.
 pub(crate) fn rejection(reason: RejectReason, command: &Command, market: &Market) -> ApiError {
+    let instrument = order_values(command).and_then(|(id, ..)| market.any_instrument(id));
+    let instrument_status = instrument.map(|instrument| instrument.definition.status);
+    ApiError { reason: Some(reason), instrument_status, ..binance_error(reason, command, market) }
+}
+
+fn binance_error(reason: RejectReason, command: &Command, market: &Market) -> ApiError {
     let error = of_command(reason, command).or_else(|| of_any_command(reason));
     match (error, reason, command) {
         (_, RejectReason::InvalidLeverage, Command::SetLeverage(it)) => {
@@ -75,7 +81,7 @@ fn of_command(reason: RejectReason, command: &Command) -> Option<(i32, &'static 
     })
 }
 
-pub(crate) fn of_any_command(reason: RejectReason) -> Option<(i32, &'static str)> {
+pub fn of_any_command(reason: RejectReason) -> Option<(i32, &'static str)> {
     use RejectReason as R;
     Some(match reason {
         R::DeadlinePassed => (-5028, "Timestamp for this request is outside of the ME recvWindow."),

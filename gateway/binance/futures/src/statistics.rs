@@ -2,7 +2,6 @@
 //! auto-deleveraging.
 
 use binance_api::endpoint::Call;
-use binance_api::history_query::bounded;
 use gateway_core::error::ApiError;
 use gateway_core::json::Json;
 use gateway_core::state::Views;
@@ -50,7 +49,7 @@ fn samples(
     let first = page.start.0.max(call.now.0.saturating_sub(KEPT_NS)).div_ceil(period_ns);
     let times = (first..=page.end.min(call.now).0 / period_ns).map(|it| Stamp(it * period_ns));
     let rows = times.filter_map(|time| contract.positions_at(time)).filter(has_value);
-    Ok(Json::objects(call.unit, bounded(rows, page.is_from_start, page.limit), |json, row| {
+    Ok(Json::objects(call.unit, page.cut(rows), |json, row| {
         json.text_field("symbol", contract.symbol());
         write(json, &row);
         json.time_field("timestamp", row.time);

@@ -18,7 +18,7 @@ pub(crate) const AUDIT_TRAIL_WEIGHT: u32 = 20;
 /// Errors: no order is named, or the log is being read for another request.
 pub(crate) fn read(views: &Views, call: &Call<'_>) -> Result<Blocking, ApiError> {
     let id = call.params.integer("orderId")?.map(|id| id.to_string());
-    let name = crate::trading::client_order_id(call.params, "origClientOrderId")?;
+    let name = crate::trading::identifiers::client_order_id(call.params, "origClientOrderId")?;
     let order = id.or(name.map(|name| format!("id:{name}")));
     let order = order.ok_or_else(|| ApiError::either("orderId", "origClientOrderId"))?;
     let owner = name_of(&views.accounts, call.account()?).to_owned();

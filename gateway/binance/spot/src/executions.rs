@@ -14,27 +14,19 @@ use protocol::command::OrderDetails;
 use protocol::date::day_text;
 use protocol::event::MatchPrevented;
 use protocol::instrument::Symbol;
+use protocol::short_sales::MarginCalled;
 use protocol::{
-    Amount, CloseReason, ExecutionId, OrderId, OrderListId, Quantity, RejectReason, ShortSale,
-    Stamp, StpMode, notional,
+    Amount, CloseReason, ExecutionId, OrderId, Quantity, RejectReason, ShortSale, Stamp, StpMode,
+    notional,
 };
 
 use accounts::{Fill, Order};
-
-/// Writes the id of an order's list; -1 for none.
-#[inline(always)]
-fn list_field(json: &mut Json, name: &str, list: OrderListId) {
-    match list {
-        OrderListId::NONE => json.number_field(name, -1i64),
-        OrderListId(id) => json.number_field(name, id),
-    }
-}
 
 /// The only `pegOffsetType`.
 pub(crate) const PRICE_LEVEL: &str = "PRICE_LEVEL";
 
 /// Why an order expired (user-data-stream.md, "Order Expiry Reason").
-pub const fn expiry_reason(order: &Order) -> Option<&'static str> {
+pub(crate) const fn expiry_reason(order: &Order) -> Option<&'static str> {
     let Some(reason) = order.close_reason else { return None };
     match reason {
         CloseReason::ImmediateOrCancel => Some("UNFILLED_IOC_QUANTITY_EXPIRED"),
@@ -90,7 +82,7 @@ pub(crate) fn new_order(
 ) {
     json.inline_field("symbol", symbol);
     json.number_field("orderId", order.id.0);
-    list_field(json, "orderListId", order.list);
+    id_or_none(json, "orderListId", order.list.0);
     json.inline_field("clientOrderId", &order.client_order_id);
     json.time_field("transactTime", order.updated);
     if kind == ResponseKind::Ack {
@@ -227,7 +219,7 @@ pub(crate) fn canceled(
     json.inline_field("symbol", symbol);
     json.inline_field("origClientOrderId", &order.client_order_id);
     json.number_field("orderId", order.id.0);
-    list_field(json, "orderListId", order.list);
+    id_or_none(json, "orderListId", order.list.0);
     json.inline_field("clientOrderId", client_order_id);
     json.time_field("transactTime", order.updated);
     common_fields(json, order);
@@ -239,7 +231,7 @@ pub(crate) fn canceled(
 pub(crate) fn order(json: &mut Json, symbol: &str, order: &Order) {
     json.text_field("symbol", symbol);
     json.number_field("orderId", order.id.0);
-    list_field(json, "orderListId", order.list);
+    id_or_none(json, "orderListId", order.list.0);
     json.inline_field("clientOrderId", &order.client_order_id);
     common_fields(json, order);
     json.decimal_field("stopPrice", order.stop_price);
@@ -266,7 +258,7 @@ pub(crate) fn amended(
     json.object_field("amendedOrder", |json| {
         json.text_field("symbol", symbol);
         json.number_field("orderId", order.id.0);
-        list_field(json, "orderListId", order.list);
+        id_or_none(json, "orderListId", order.list.0);
         json.inline_field("origClientOrderId", original_client_order_id);
         json.inline_field("clientOrderId", &order.client_order_id);
         json.decimal_field("price", order.price);
@@ -292,7 +284,7 @@ pub(crate) fn fill(json: &mut Json, symbol: &str, fill: &Fill, asset: &str) {
     json.text_field("symbol", symbol);
     json.number_field("id", fill.trade.0);
     json.number_field("orderId", fill.order.0);
-    list_field(json, "orderListId", fill.list);
+    id_or_none(json, "orderListId", fill.list.0);
     json.decimal_field("price", fill.price);
     json.decimal_field("qty", fill.quantity);
     json.decimal_field("quoteQty", fill.quote);
@@ -356,7 +348,7 @@ pub(crate) fn execution(json: &mut Json, report: &Execution<'_>, symbol: &Symbol
     json.decimal_field("p", order.price);
     json.decimal_field("P", order.stop_price);
     json.decimal_field("F", order.terms.iceberg);
-    list_field(json, "g", order.list);
+    id_or_none(json, "g", order.list.0);
     json.inline_field("C", report.original_client_order_id);
     json.word_field("x", report.kind);
     json.enum_field("X", order.status);
@@ -422,7 +414,7 @@ pub(crate) fn execution(json: &mut Json, report: &Execution<'_>, symbol: &Symbol
     stock_fields(json, order);
 }
 
-/// An order that was never accepted has no ids, which is shown as -1.
+/// The id 0 is shown as -1. An order outside a list has no list id, and one that was never accepted has no ids.
 #[inline(always)]
 fn id_or_none(json: &mut Json, name: &'static str, id: u64) {
     match id {
@@ -479,23 +471,36 @@ pub(crate) fn account_position(
     json.time_field("E", stamp);
     json.time_field("u", updated);
     json.array_field("B", |json| {
-        balances.for_each(|BalanceFacts { asset, balance }| {
+        balances.for_each(|BalanceFacts { asset, balance, borrowed }| {
             json.object(|json| {
                 json.inline_field("a", &asset);
                 json.decimal_field("f", balance.free);
                 json.decimal_field("l", balance.locked);
+                if let Some(borrowed) = borrowed {
+                    json.decimal_field("borrowed", borrowed);
+                }
             });
         });
     });
 }
 
-/// `balanceUpdate` of a deposit or withdrawal; `delta` is signed.
+/// `balanceUpdate` of a deposit, a withdrawal or a fee; `delta` is signed.
 pub(crate) fn balance_update(json: &mut Json, asset: &str, delta: Amount, stamp: Stamp) {
     json.text_field("e", "balanceUpdate");
     json.time_field("E", stamp);
     json.text_field("a", asset);
     json.decimal_field("d", delta);
     json.time_field("T", stamp);
+}
+
+/// `marginCall`, which is ours. `asset` is the name of the call's currency.
+pub(crate) fn margin_call(json: &mut Json, asset: &str, call: &MarginCalled, stamp: Stamp) {
+    json.text_field("e", "marginCall");
+    json.time_field("E", stamp);
+    json.text_field("a", asset);
+    json.flag_field("isMet", call.equity >= call.required);
+    json.decimal_field("equity", call.equity);
+    json.decimal_field("maintenanceMargin", call.required);
 }
 
 /// `eventStreamTerminated`.

@@ -4,6 +4,8 @@
 #[cfg(test)]
 mod tests;
 
+use std::borrow::Cow;
+
 use gateway_core::error::ApiError;
 use gateway_core::json::Json;
 use gateway_core::mirror::write_fidelity;
@@ -15,6 +17,7 @@ use methods::Method;
 
 use crate::market::query;
 use binance_api::endpoint::{Call, Endpoint, weight};
+use binance_api::market_data::price_time;
 use binance_api::params::Params;
 use binance_streams::venues::ConsolidatedView;
 use binance_streams::venues::{
@@ -151,9 +154,7 @@ fn mirror(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
             return Err(ApiError::symbol().with_advice(&advice));
         }
     }
-    Ok(Json::list(call.unit, |json| {
-        mirrors.iter().for_each(|it| json.object(|json| write_fidelity(json, it)));
-    }))
+    Ok(Json::objects(call.unit, &mirrors, write_fidelity))
 }
 
 /// `status`: one object for each source, and the state of the feed log.
@@ -228,7 +229,7 @@ fn obi(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
     Ok(Json::list(call.unit, |json| {
         if let Some(own) = own {
             json.object(|json| {
-                BookRow::own(own, &depths, None, views.stamp).write_signals(json);
+                BookRow::own(own, &depths, None, price_time(views, call, own)).write_signals(json);
                 json.text_field(
                     "source",
                     &gateway_core::price_source::of(own, &views.host.fidelity(), views),
@@ -239,7 +240,7 @@ fn obi(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
     }))
 }
 
-/// `history`: one object for each other venue that has the symbol, or one for our own book of a stock.
+/// `history`: one object for each other venue that has the symbol, or one for our own book.
 fn history(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
     call.params.required("symbol")?;
     let source_filter = SourceFilter::of(call.params);
@@ -247,18 +248,22 @@ fn history(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
     let depths = ObiDepths::default();
     let history = &views.venues.history;
     let mut books = Vec::from_iter(sources.into_iter().map(|source| {
-        (BookRow::of_update(&views.venues.current(source), &depths), history.of(source))
+        let row = BookRow::of_update(&views.venues.current(source), &depths);
+        (row, Cow::Borrowed(history.of(source)))
     }));
-    if let Some(stock) = source_filter.own(views).filter(|own| own.is_stock()) {
-        let samples = history.of_stock(stock.id).map_err(|why| ApiError::new(-1121, why))?;
-        books.insert(0, (BookRow::own(stock, &depths, None, views.stamp), samples));
+    // Whoever asks for a pair of a feed without naming our venue wants the feed's books.
+    let wants_own = books.is_empty() || call.params.has("venue");
+    if let Some(own) = source_filter.own(views).filter(|own| own.is_stock() || wants_own) {
+        let samples = history.of_own(own).map_err(|why| ApiError::new(-1121, why))?;
+        let row = BookRow::own(own, &depths, None, views.stamp);
+        books.insert(0, (row, Cow::Owned(samples)));
     }
     if books.is_empty() {
         return Err(source_filter.no_match(views));
     }
     Ok(Json::objects(call.unit, books, |json, (row, samples)| {
         row.write_head(json);
-        json.objects_field("samples", samples, write_sample);
+        json.objects_field("samples", samples.iter(), write_sample);
     }))
 }
 
@@ -287,7 +292,7 @@ fn book(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
     };
     match (own, source_filter.sources(&views.venues).as_slice()) {
         (Some(own), []) => {
-            let row = BookRow::own(own, &ObiDepths::default(), None, views.stamp);
+            let row = BookRow::own(own, &ObiDepths::default(), None, price_time(views, call, own));
             respond(row, &|json| write_levels(json, &own.depth, (OWN_SCALE, OWN_SCALE), limit))
         }
         (None, [source]) => {

@@ -4,30 +4,35 @@ use gateway_core::state::OrderState;
 use gateway_core::state::rejections::RequestSummary;
 use marketdata::Instrument;
 use protocol::command::account_permission;
-use protocol::{AccountId, Event, InstrumentDefinition, OrderKind, RejectReason, Side};
+use protocol::{AccountId, InstrumentDefinition, OrderKind, RejectReason, Side};
 
 /// Returns `None` if the command was rejected for another reason.
 #[cold]
 pub(crate) fn funds_advice(
     request: &RequestSummary,
     account: AccountId,
-    events: &[Event],
+    reason: RejectReason,
     state: &OrderState,
 ) -> Option<String> {
-    // In a cancel-replace, the rejection of the new order comes last.
-    let reason = events.iter().rev().find_map(|event| match event {
-        Event::CommandRefused(rejected) => Some(rejected.reason),
-        _ => None,
-    })?;
     let instrument = state.market.instrument(request.instrument())?;
     let definition = &instrument.definition;
     let InstrumentDefinition { base, quote, .. } = definition;
     let (side, kind) = request.first_order()?;
     let may_sell_short = state.accounts.account(account)?.may(account_permission::SHORT_SALES);
+    let is_before_first_trade = instrument.trades_like_stock()
+        && instrument.definition.status.is_auction()
+        && instrument.last_trade().is_none();
     Some(match reason {
+        RejectReason::InsufficientBalance
+            if is_before_first_trade && side == Side::Buy && kind == OrderKind::Market =>
+        {
+            format!(
+                "{base} has had no trade here yet, so the cost of a market buy is not known: wait for one, or send a \
+                 limit order"
+            )
+        }
         RejectReason::InitialMargin => format!(
-            "the equity would not cover the initial margin of the positions and open orders: order less, cancel orders, \
-             or {}. `outcry explain` gives the figures",
+            "open orders count too, so order less, cancel orders, or {}. `outcry explain` gives the figures",
             deposit(quote.as_str(), CASH_EXAMPLE)
         ),
         RejectReason::NotBorrowable => format!(
@@ -61,13 +66,13 @@ fn for_purchase(instrument: &Instrument, kind: OrderKind, may_sell_short: bool) 
     let quote = instrument.definition.quote.as_str();
     let mut advice = format!("the account lacks {quote}: {}", deposit(quote, CASH_EXAMPLE));
     if may_sell_short {
-        advice += ". Cash is lent only to close a short position";
+        advice += ". Cash is lent only to close or reverse a short position";
     }
-    let may_be_for_auction =
-        instrument.trades_like_stock() || instrument.definition.status.is_auction();
-    if kind == OrderKind::Market && may_be_for_auction {
-        advice += ". A market buy for an auction holds funds for the highest price that it may pay, such as the upper daily \
-                   limit: buy less, or send a limit order";
+    let has_upper_price =
+        instrument.definition.status.is_auction() && !instrument.trades_like_stock();
+    if kind == OrderKind::Market && has_upper_price {
+        advice += ". A market buy for an auction holds funds for the highest price that it may pay: \
+                   buy less, or send a limit order";
     }
     advice
 }

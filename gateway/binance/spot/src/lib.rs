@@ -25,7 +25,7 @@ mod router;
 mod sbe_orders;
 mod sent_command;
 pub mod session_request;
-mod socket_subscriptions;
+mod stock_account;
 #[cfg(test)]
 mod testing;
 mod trading;
@@ -46,8 +46,9 @@ pub use expect::{CommandResult, Expect};
 use listen_keys::ListenKeyStreams;
 pub use order_handler::OrderHandler;
 pub use router::routes;
-use socket_subscriptions::SocketSubscriptions;
+pub use stock_account::write_stock_accounts;
 pub use trading::readers;
+use users::socket_subscriptions::SocketSubscriptions;
 
 /// Adds the spot API to a gateway.
 pub fn register(gateway: &Arc<Gateway>) -> Arc<Api> {

@@ -7,8 +7,9 @@ use protocol::command::ClientOrderId;
 use protocol::event::{MatchPrevented, OrderClosed};
 use protocol::{Event, ExecutionId, OrderId, OrderStatus, Sequence, Stamp};
 
-pub use crate::executions::{Execution, ListStatus, effective_mode, expiry_reason, prevented_part};
+pub use crate::executions::{Execution, ListStatus, effective_mode, prevented_part};
 use crate::ids::cancel_id;
+pub use crate::sbe_orders::expiry_code;
 
 /// A message for the owner of an order or of an order list.
 #[derive(Debug, Clone, Copy)]

@@ -22,6 +22,9 @@ use crate::ids::cancel_id;
 use accounts::{Accounts, Order, OrderList};
 use binance_api::rejection::{RequestKind, rejection};
 
+/// The response of one half of a cancel-replace, or its error, as JSON.
+type Half = Result<String, String>;
+
 /// The inputs of a response: the events of its command, and the views after it.
 pub(crate) struct ResponseBuilder<'a> {
     pub events: &'a [Event],
@@ -132,10 +135,9 @@ impl ResponseBuilder<'_> {
         let list = self.accepted_list().ok_or_else(ApiError::timeout)?;
         Ok(Json::of(self.unit, |json| {
             executions::order_list(json, self.symbol(list.instrument), list);
-            json.array_field("orderReports", |json| {
-                for order in self.accepted().filter_map(|id| self.accounts.order(id)) {
-                    json.object(|json| self.new_order(json, order, response));
-                }
+            let orders = self.accepted().filter_map(|id| self.accounts.order(id));
+            json.objects_field("orderReports", orders, |json, order| {
+                self.new_order(json, order, response)
             });
         }))
     }
@@ -170,23 +172,19 @@ impl ResponseBuilder<'_> {
         if prevented().next().is_none() {
             return;
         }
-        json.array_field("preventedMatches", |json| {
-            for it in prevented() {
-                json.object(|json| {
-                    json.number_field("preventedMatchId", it.prevented_match.0);
-                    json.text_field("makerSymbol", self.symbol(it.instrument));
-                    json.number_field("makerOrderId", it.maker_order.0);
-                    json.decimal_field("price", it.price);
-                    if !it.taker_prevented.is_zero() {
-                        json.decimal_field("takerPreventedQuantity", it.taker_prevented);
-                    }
-                    if !it.maker_prevented.is_zero() {
-                        json.decimal_field("makerPreventedQuantity", it.maker_prevented);
-                    }
-                    if let Some(mode) = executions::effective_mode(it, order) {
-                        json.text_field("effectiveSelfTradePreventionMode", mode.as_str());
-                    }
-                });
+        json.objects_field("preventedMatches", prevented(), |json, it| {
+            json.number_field("preventedMatchId", it.prevented_match.0);
+            json.text_field("makerSymbol", self.symbol(it.instrument));
+            json.number_field("makerOrderId", it.maker_order.0);
+            json.decimal_field("price", it.price);
+            if !it.taker_prevented.is_zero() {
+                json.decimal_field("takerPreventedQuantity", it.taker_prevented);
+            }
+            if !it.maker_prevented.is_zero() {
+                json.decimal_field("makerPreventedQuantity", it.maker_prevented);
+            }
+            if let Some(mode) = executions::effective_mode(it, order) {
+                json.text_field("effectiveSelfTradePreventionMode", mode.as_str());
             }
         });
         if let Some(of_group) = prevented().find(|it| it.trade_group != 0) {
@@ -202,10 +200,8 @@ impl ResponseBuilder<'_> {
     ) {
         let Some(list) = list else { return self.canceled_order(json, closed, order) };
         executions::order_list(json, self.symbol(list.instrument), list);
-        json.array_field("orderReports", |json| {
-            for (closed, order) in self.closed_of(list) {
-                json.object(|json| self.canceled_order(json, closed, order));
-            }
+        json.objects_field("orderReports", self.closed_of(list), |json, (closed, order)| {
+            self.canceled_order(json, closed, order);
         });
     }
 
@@ -252,36 +248,21 @@ impl ResponseBuilder<'_> {
     /// Cancel-replace: two responses in one (rest-api.md; both codes are in errors.md).
     fn replaced(&self, kind: OrderKind, response: ResponseKind) -> Result<String, ApiError> {
         self.check(CommandPart::Whole, RequestKind::Place(kind))?;
-        let cancel_rejected =
-            self.rejected(CommandPart::Cancel).map(|it| rejection(it, RequestKind::Cancel));
-        let new_rejected =
-            self.rejected(CommandPart::New).map(|it| rejection(it, RequestKind::Place(kind)));
+        let cancel = match self.check(CommandPart::Cancel, RequestKind::Cancel) {
+            Ok(()) => Ok(self.first_canceled().ok_or_else(ApiError::timeout)?),
+            Err(error) => Err(error.body()),
+        };
         let was_placed = self.accepted().next().is_some();
-        let cancel = match &cancel_rejected {
-            Some(error) => error.body(),
-            None => self.first_canceled().ok_or_else(ApiError::timeout)?,
-        };
-        let placed = match (&new_rejected, was_placed) {
-            (Some(error), _) => error.body(),
-            (None, true) => {
+        let new_order = match self.check(CommandPart::New, RequestKind::Place(kind)) {
+            Ok(()) if was_placed => {
                 let order = self.placed()?;
-                Json::of(self.unit, |json| self.new_order(json, order, response))
+                Some(Ok(Json::of(self.unit, |json| self.new_order(json, order, response))))
             }
-            (None, false) => "null".to_owned(),
+            Ok(()) => None,
+            Err(error) => Some(Err(error.body())),
         };
-        let new_result = match (&new_rejected, was_placed) {
-            (Some(_), _) => "FAILURE",
-            (None, true) => "SUCCESS",
-            (None, false) => "NOT_ATTEMPTED",
-        };
-        let body = Json::of(self.unit, |json| {
-            let cancel_result = if cancel_rejected.is_some() { "FAILURE" } else { "SUCCESS" };
-            json.text_field("cancelResult", cancel_result);
-            json.text_field("newOrderResult", new_result);
-            json.raw_field("cancelResponse", &cancel);
-            json.raw_field("newOrderResponse", &placed);
-        });
-        match (cancel_rejected.is_none(), was_placed) {
+        let body = self.both_halves(&cancel, new_order.as_ref());
+        match (cancel.is_ok(), was_placed) {
             (true, true) => Ok(body),
             (false, false) => {
                 Err(ApiError::new(-2022, "Order cancel-replace failed.").with_data(body))
@@ -296,32 +277,34 @@ impl ResponseBuilder<'_> {
     /// `orderRateLimitExceededMode=CANCEL_ONLY` over the limit: the new order has failed in any case.
     /// The status is that of the table in rest-api.md: 429 with STOP_ON_FAILURE.
     fn canceled_instead(&self, rejected: &ApiError, stops: bool) -> ApiError {
-        let failed = self.rejected(CommandPart::Whole).map(|it| rejection(it, RequestKind::Cancel));
-        let is_attempted = failed.is_none() || !stops;
-        let body = Json::of(self.unit, |json| {
-            json.text_field("cancelResult", if failed.is_some() { "FAILURE" } else { "SUCCESS" });
-            json.text_field(
-                "newOrderResult",
-                if is_attempted { "FAILURE" } else { "NOT_ATTEMPTED" },
-            );
-            match &failed {
-                Some(error) => json.raw_field("cancelResponse", &error.body()),
-                None => {
-                    let canceled = self.first_canceled().unwrap_or_else(|| "null".to_owned());
-                    json.raw_field("cancelResponse", &canceled);
-                }
-            }
-            match is_attempted {
-                true => json.raw_field("newOrderResponse", &rejected.body()),
-                false => json.null_field("newOrderResponse"),
-            }
-        });
-        let (code, text, status) = match failed {
-            Some(_) => (-2022, "Order cancel-replace failed.", 400),
-            None => (-2021, "Order cancel-replace partially failed.", 409),
+        let cancel = match self.check(CommandPart::Whole, RequestKind::Cancel) {
+            Ok(()) => Ok(self.first_canceled().unwrap_or_else(|| "null".to_owned())),
+            Err(error) => Err(error.body()),
+        };
+        let is_attempted = cancel.is_ok() || !stops;
+        let new_order = is_attempted.then(|| Err(rejected.body()));
+        let body = self.both_halves(&cancel, new_order.as_ref());
+        let (code, text, status) = match cancel {
+            Err(_) => (-2022, "Order cancel-replace failed.", 400),
+            Ok(_) => (-2021, "Order cancel-replace partially failed.", 409),
         };
         let status = if stops { 429 } else { status };
         ApiError::new(code, text).with_status(status).with_data(body)
+    }
+
+    /// Returns the body of a cancel-replace. `new_order` is `None` if it was not attempted.
+    fn both_halves(&self, cancel: &Half, new_order: Option<&Half>) -> String {
+        let result = |half: &Half| if half.is_ok() { "SUCCESS" } else { "FAILURE" };
+        Json::of(self.unit, |json| {
+            json.text_field("cancelResult", result(cancel));
+            json.text_field("newOrderResult", new_order.map_or("NOT_ATTEMPTED", result));
+            let (Ok(response) | Err(response)) = cancel;
+            json.raw_field("cancelResponse", response);
+            match new_order {
+                Some(Ok(response) | Err(response)) => json.raw_field("newOrderResponse", response),
+                None => json.null_field("newOrderResponse"),
+            }
+        })
     }
 
     /// The cancel comes before anything that the new order does.
@@ -377,7 +360,11 @@ pub(crate) fn discount(
 ) {
     json.object_field("discount", |json| {
         json.flag_field("enabledForAccount", accounts.burns_bnb(account));
-        let is_enabled = !accounts.charges_in_quote() && has_value_in_bnb(market, instrument);
+        let pays_cash = market
+            .instrument(instrument)
+            .is_some_and(|own| own.definition.pays_commission_in_cash());
+        let is_enabled =
+            !accounts.charges_in_quote() && !pays_cash && has_value_in_bnb(market, instrument);
         json.flag_field("enabledForSymbol", is_enabled);
         json.text_field("discountAsset", DISCOUNT_ASSET);
         json.fixed_field("discount", DISCOUNT_MULTIPLIER.into(), 8);

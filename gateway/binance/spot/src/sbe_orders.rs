@@ -154,7 +154,7 @@ fn placed_order(
             labels(block.optional_i64(nonzero(order.terms.iceberg.0 as i64)), order);
             block.optional_i64(it.prevented.iter().find_map(|it| nonzero(it.trade_group.into())));
             prevented_and_peg(block, order, prices);
-            block.optional_u8(expiry_reason(order)).optional_i64(NO_QUOTE_LIMIT);
+            block.optional_u8(expiry_code(order)).optional_i64(NO_QUOTE_LIMIT);
         });
     }
     if kind == ResponseKind::Full {
@@ -335,7 +335,7 @@ pub(crate) fn execution(
         block.optional_i32(strategy_type(order)).optional_i64(nonzero(order.strategy_id));
         block.optional_i64(prevented.map(|(_, (_, counter))| counter.0 as i64));
         peg(block.u16(subscription as u16), order, prices);
-        block.optional_u8(expiry_reason(order)).optional_i64(NO_QUOTE_LIMIT);
+        block.optional_u8(expiry_code(order)).optional_i64(NO_QUOTE_LIMIT);
 
         block.optional_u8(report.prevention.and_then(|it| effective_mode(it, order)));
     });
@@ -355,7 +355,7 @@ pub(crate) fn account_position(
 ) {
     writer.header(SchemaId::SPOT, spot::ACCOUNT_POSITION, 18).i64(time(stamp)).i64(time(updated));
     writer.u16(subscription as u16).group32(17, balances.len());
-    for BalanceFacts { asset, balance } in balances {
+    for BalanceFacts { asset, balance, .. } in balances {
         let free = balance.free.0;
         let locked = balance.locked.0;
         let scale = Scale::fitting(free.abs().max(locked.abs()));
@@ -461,7 +461,9 @@ fn execution_type(kind: &str) -> u8 {
     }
 }
 
-fn expiry_reason(order: &Order) -> Option<u8> {
+/// Returns the number of the reason why an order expired. SBE and FIX use the same.
+#[inline]
+pub fn expiry_code(order: &Order) -> Option<u8> {
     executions::expiry_reason(order).map(|reason| match reason {
         "REJECTED" => 1,
         "EXCHANGE_CANCELED" => 2,

@@ -59,7 +59,7 @@ impl SentCommand {
         CommandSender { account, reservation, numbers: None, received_at: Some(received_at) }
     }
 
-    /// Adds the advice that depends on the order and on its account.
+    /// Adds the engine's reason, and the advice that depends on the order and on its account.
     pub(crate) fn with_advice(
         &self,
         error: ApiError,
@@ -69,7 +69,15 @@ impl SentCommand {
         if state.shared.request_log.is_none() {
             return error;
         }
-        match funds_advice(&self.summary, self.account, events, state) {
+        let instrument = state.market.instrument(self.summary.instrument());
+        let instrument_status = instrument.map(|instrument| instrument.definition.status);
+        // In a cancel-replace, the rejection of the new order comes last.
+        let reason = events.iter().rev().find_map(|event| match event {
+            Event::CommandRefused(rejected) => Some(rejected.reason),
+            _ => None,
+        });
+        let error = ApiError { reason, instrument_status, ..error };
+        match reason.and_then(|reason| funds_advice(&self.summary, self.account, reason, state)) {
             Some(advice) => error.with_advice(&advice),
             None => error,
         }

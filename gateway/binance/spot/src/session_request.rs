@@ -7,7 +7,7 @@ use accounts::Key;
 use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
 use gateway_core::state::CommandSender;
-use gateway_core::state::limits::{ClientId, LimitScope, PeerId, RateLimitUsage};
+use gateway_core::state::limits::{ClientId, PeerId, RateLimitUsage};
 use gateway_core::state::{ExecutedCommand, Failure, OrderCore, OrderState, PendingRequest};
 use methods::Method;
 use protocol::command::{ModifyOrder, OrderRequest, key_permission};
@@ -30,7 +30,7 @@ use binance_api::rejection::{RequestKind, rejection};
 use binance_api::request::{check_names, permitted};
 use binance_api::window::{Clocks, Window};
 
-/// A request that sends a command.
+/// A request that sends a command. It has no request weight, but the unfilled order count applies.
 #[derive(Clone, Copy)]
 pub struct SessionRequest<'a> {
     /// One of [`SPOT`](crate::SPOT), or of [`Endpoint::command`].
@@ -38,8 +38,6 @@ pub struct SessionRequest<'a> {
     pub params: &'a Params<'a>,
     pub caller: Caller,
     pub peer: PeerId,
-    /// Whether its request weight is charged. The unfilled order count applies in any case.
-    pub has_weight: bool,
     pub timing: Timing,
     /// As in [`CommandSender`].
     pub numbers: Option<CommandId>,
@@ -98,14 +96,8 @@ impl SessionRequest<'_> {
 
     fn prepare(&self, core: &mut OrderCore) -> Result<(Command, SentCommand), ApiError> {
         self.check_and_build(core).inspect_err(|error| {
-            let sender = (None, Some(self.caller.account));
-            console::record_rejection(
-                &core.state,
-                self.endpoint.name(),
-                self.params,
-                sender,
-                error,
-            );
+            let name = self.endpoint.name();
+            console::record_rejection(&core.state, name, self.params, self.caller.account, error);
         })
     }
 
@@ -118,14 +110,6 @@ impl SessionRequest<'_> {
         let (now, key) = (core.state.now(), session_key(&core.state, caller)?);
         permitted(key.permissions, endpoint.security)?;
         let client = limited_client(key, self.peer, caller);
-        if let Some(client) = client.as_ref().filter(|_| self.has_weight) {
-            core.state.shared.limits().charge(
-                LimitScope::Spot,
-                client,
-                (endpoint.weight)(params),
-                now,
-            )?;
-        }
         check_names(endpoint, params, false)?;
         let deadline = self.timing.deadline(core, now)?;
         let (unit, caller) = (TimeUnit::Microsecond, Some(caller));
@@ -149,7 +133,8 @@ impl SessionRequest<'_> {
             client,
             &mut used,
         )?;
-        sent.client = sent.client.filter(|_| self.has_weight);
+        // A session's message limit takes the place of request weight, so none is refunded.
+        sent.client = None;
         Ok((command, sent))
     }
 }

@@ -1,6 +1,7 @@
 //! User data streams: the subscribers of each account, and the events that they get.
 
 mod filter;
+pub(crate) mod socket_subscriptions;
 #[cfg(test)]
 mod tests;
 
@@ -13,11 +14,11 @@ use std::sync::Arc;
 use gateway_core::error::ApiError;
 use gateway_core::facts::BalanceFacts;
 use gateway_core::json::{Json, TimeUnit};
-use gateway_core::latency::{LatencyStats, report};
 use gateway_core::wire::outbox::{Close, Outbox};
 use marketdata::Market;
 use protocol::command::key_permission;
-use protocol::event::{BalanceChanged, CommandBegan};
+use protocol::event::CommandBegan;
+use protocol::short_sales::{BorrowFeeCharged, MarginCalled};
 use protocol::{AccountId, Amount, ApiKey, AssetId, Event, InstrumentId, Stamp, TransferDirection};
 use rustc_hash::FxHashMap;
 use sbe::Writer;
@@ -154,41 +155,17 @@ impl Users {
         listener: Listener,
     ) -> Result<(), ApiError> {
         let connection = listener.connection;
-        let of_account = self.listeners.entry(account).or_default();
-        if of_account.iter().any(|it| it.connection == connection) {
+        let mut of_account = self.listeners.get(&account).into_iter().flatten();
+        if of_account.any(|it| it.connection == connection) {
             let text = "User Data Stream subscription already active.";
             return Err(ApiError::new(-2035, text));
         }
-        of_account.push(listener);
-        if self.of_connection(connection).len() > SUBSCRIPTIONS_MAX {
-            self.retain(|it| it.connection != connection, None);
+        if self.of_connection(connection).len() >= SUBSCRIPTIONS_MAX {
             let text = "Maximum subscription ID reached for this connection.";
             return Err(ApiError::new(-2042, text));
         }
+        self.listeners.entry(account).or_default().push(listener);
         Ok(())
-    }
-
-    /// Ends one subscription of a connection, or all. Each gets a termination event.
-    pub(crate) fn unsubscribe(
-        &mut self,
-        connection: u64,
-        id: Option<u32>,
-        stamp: Stamp,
-    ) -> Result<(), ApiError> {
-        let is_meant = |it: &Listener| {
-            it.connection == connection && id.is_none_or(|id| it.wrap == Wrapper::Subscription(id))
-        };
-        if id.is_some() && !self.listeners.values().flatten().any(is_meant) {
-            let text = "User Data Stream subscription not active.";
-            return Err(ApiError::new(-2036, text));
-        }
-        self.retain(|it| !is_meant(it), Some(stamp));
-        Ok(())
-    }
-
-    /// Ends the subscriptions that were opened with the session's key.
-    pub(crate) fn logged_out(&mut self, connection: u64, stamp: Stamp) {
-        self.retain(|it| it.connection != connection || !it.is_of_logon, Some(stamp));
     }
 
     /// Unsubscribes a stream connection from this listen key (legacy).
@@ -214,25 +191,6 @@ impl Users {
                 *is_combined = is_now_combined;
             }
         }
-    }
-
-    /// Returns the accounts that have a listener for latency events.
-    pub(crate) fn want_latency(&self) -> Vec<AccountId> {
-        let about = EventAttributes { event: report::EVENT, ..EventAttributes::default() };
-        let wants = |it: &Listener| it.filter.accepts(&about);
-        let accounts = self.listeners.iter().filter(|(_, of)| of.iter().any(wants));
-        accounts.map(|(account, _)| *account).collect()
-    }
-
-    /// Publishes an account's latency statistics to those listeners.
-    pub(crate) fn publish_latency(
-        &self,
-        account: AccountId,
-        stats: &LatencyStats,
-        now: (Stamp, u64),
-    ) {
-        let about = EventAttributes { event: report::EVENT, ..EventAttributes::default() };
-        self.send(account, about, |json| report::event(json, stats, now));
     }
 
     /// Ends the subscriptions whose listen keys have expired.
@@ -327,18 +285,20 @@ impl Users {
     ) {
         match event {
             // The most frequent event causes no report.
-            Event::BalanceChanged(changed) => self.touch_asset(changed, market),
+            Event::BalanceChanged(changed) => {
+                self.touch_asset(changed.account, changed.asset, market)
+            }
             _ if self.reporter.get_mut().ignores(event) || self.is_idle() => {}
             _ => self.report(event, command, accounts, market),
         }
     }
 
     #[inline]
-    fn touch_asset(&mut self, changed: &BalanceChanged, market: &Market) {
-        let balance = (changed.account, changed.asset);
+    fn touch_asset(&mut self, account: AccountId, asset: AssetId, market: &Market) {
+        let balance = (account, asset);
         if !self.touched.iter().rev().take(4).any(|known| *known == balance)
-            && self.listeners.contains_key(&changed.account)
-            && market.is_spot_asset(changed.asset)
+            && self.listeners.contains_key(&account)
+            && market.is_spot_asset(asset)
         {
             self.touched.push(balance);
         }
@@ -389,6 +349,10 @@ impl Users {
                 }
                 false => self.publish_delta(it.account, it.to, it.amount, stamp, market),
             },
+            // A revert sets a debt without a change of the balance.
+            Event::LoanChanged(loan) => self.touch_asset(loan.account, loan.asset, market),
+            Event::BorrowFeeCharged(charged) => self.publish_borrow_fee(charged, stamp, market),
+            Event::MarginCalled(call) => self.publish_margin_call(call, stamp, market),
             Event::KeyRemoved(it) => self.key_removed(&it.key, stamp),
             // The key was replaced by another with the same text, or may no longer read user data.
             Event::KeyAdded(it) => {
@@ -417,6 +381,26 @@ impl Users {
             EventAttributes { event: "balanceUpdate", assets, ..EventAttributes::default() };
         self.send(account, about, |json| {
             executions::balance_update(json, name.as_str(), delta, stamp)
+        });
+    }
+
+    fn publish_borrow_fee(&self, charged: &BorrowFeeCharged, stamp: Stamp, market: &Market) {
+        let Some(stock) = market.instrument(charged.instrument) else { return };
+        let assets = &[charged.asset];
+        let about =
+            EventAttributes { event: "balanceUpdate", assets, ..EventAttributes::default() };
+        self.send(charged.account, about, |json| {
+            executions::balance_update(json, stock.definition.quote.as_str(), -charged.fee, stamp);
+            json.text_field("borrowFeeOf", stock.symbol());
+        });
+    }
+
+    fn publish_margin_call(&self, call: &MarginCalled, stamp: Stamp, market: &Market) {
+        let Some(name) = market.asset(call.asset) else { return };
+        let assets = &[call.asset];
+        let about = EventAttributes { event: "marginCall", assets, ..EventAttributes::default() };
+        self.send(call.account, about, |json| {
+            executions::margin_call(json, name.as_str(), call, stamp)
         });
     }
 

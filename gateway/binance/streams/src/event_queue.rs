@@ -26,7 +26,7 @@ pub(super) enum End {
     Closed,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 struct QueueState {
     messages: VecDeque<(EventId, MessageKind, Arc<str>)>,
     bytes: usize,
@@ -68,17 +68,7 @@ impl EventQueue {
 
     /// Creates a queue that also counts toward a shared limit.
     pub(super) fn sharing(limits: OutboxLimits, share: Share) -> EventQueue {
-        let (messages, newest) = (VecDeque::new(), EventId::default());
-        let waiting = Mutex::new(QueueState {
-            messages,
-            bytes: 0,
-            newest,
-            reached: Sequence::NONE,
-            notice: None,
-            end: None,
-            pacing: Pacing::Off,
-        });
-        EventQueue { limits, state: waiting, ready: Notify::new(), share }
+        EventQueue { limits, state: Mutex::default(), ready: Notify::new(), share }
     }
 
     /// Sets after which message the subscription begins.

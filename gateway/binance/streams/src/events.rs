@@ -28,6 +28,7 @@ use gateway_core::gateway::ConnectionPermit;
 use gateway_core::json::TimeUnit;
 use gateway_core::request_log::Silence;
 use gateway_core::state::Views;
+use gateway_core::state::publishers::FeedPublisher;
 use gateway_core::state::venues::Venues;
 use gateway_core::wire::fairness::{Fairness, TIME_SLICE};
 use gateway_core::wire::outbox::SHARED_BYTES;
@@ -173,7 +174,7 @@ async fn open(
             (resume, seen) = (Some(id), books.unwrap_or_default());
         }
         let listening = streams.listen(&names, unit, resume, Arc::clone(&queue), &views.market)?;
-        streams.feeds_began(&views.market, &views.venues);
+        streams.feeds_began(views);
         listening
     };
     let connected = ConnectionGuard { server: Arc::clone(server), id };

@@ -83,7 +83,7 @@ impl SentMessage {
 /// The newest messages of one stream in one time unit.
 ///
 /// **Invariants:** it has every message sent after both `created` and `evicted`; ordinals ascend.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct ReplayBuffer {
     messages: VecDeque<SentMessage>,
     /// The sequence at which it was begun.
@@ -97,13 +97,7 @@ pub(super) struct ReplayBuffer {
 
 impl ReplayBuffer {
     pub(super) fn new(created: Sequence) -> ReplayBuffer {
-        ReplayBuffer {
-            messages: VecDeque::new(),
-            created,
-            evicted: None,
-            listeners: 0,
-            left: Stamp(0),
-        }
+        ReplayBuffer { created, ..ReplayBuffer::default() }
     }
 
     /// Sets the earliest sequence that it covers.

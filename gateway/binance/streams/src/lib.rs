@@ -56,6 +56,4 @@ pub use route::{
 };
 pub use server::StreamServer;
 pub use socket::Start;
-pub use subscribers::{ConnectionId, Encoding};
-
-pub use subscribers::combined_parts;
+pub use subscribers::{ConnectionId, combined_parts};

@@ -7,6 +7,7 @@ use protocol::{InstrumentId, SECOND_NS, Stamp};
 
 use super::dialect::shown_symbol;
 use super::elapsed::Elapsed;
+use super::history::MessageKind;
 use super::name::{MarketTopic, TickerKind};
 use super::payload::{self, Top};
 use super::subscribers::{Publisher, Subscribers};
@@ -91,7 +92,7 @@ impl MarketStream {
             mark.top = top;
             let (symbol, update) = (shown_symbol(instrument), instrument.depth.last_update());
             publisher.publish(&mut self.subscribers, |json| {
-                json.object(|json| (dialect.book_ticker)(json, symbol, update, &top, stamp));
+                (dialect.book_ticker)(json, symbol, update, &top, stamp);
             });
         }
     }
@@ -119,7 +120,7 @@ impl MarketStream {
             if changed.is_empty() {
                 continue;
             }
-            publisher.publish(&mut self.subscribers, |json| {
+            publisher.publish_value(MessageKind::Log, &mut self.subscribers, |json| {
                 json.array(|json| {
                     for (instrument, ticker, top) in &changed {
                         let symbol = shown_symbol(instrument);

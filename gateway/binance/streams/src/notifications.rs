@@ -1,11 +1,8 @@
-//! The stream publisher as the gateway's core sees it.
+//! The stream publisher as an API of the view thread, which passes it the events.
 
 use gateway_core::StopNotice;
-use gateway_core::latency::{LatencyReport, LatencySelection};
-use gateway_core::state::publishers::{FeedPublisher, LatencyPublisher, MarketDataPublisher};
 use gateway_core::state::{ClientApi, Views};
 use gateway_core::wire::outbox::Close;
-use marketdata::FeedSource;
 use protocol::event::CommandBegan;
 use protocol::{Event, InstrumentId, Stamp};
 
@@ -71,63 +68,5 @@ impl ClientApi for Streams {
 
     fn shut_down(&mut self, now: Stamp) {
         Streams::shut_down(self, now);
-    }
-}
-
-impl MarketDataPublisher for Streams {
-    fn wake_subscribers(&mut self) {
-        self.publisher.wake_list.wake_all();
-    }
-
-    fn next_message(&self, next_update: Stamp) -> Stamp {
-        Streams::next_message(self, next_update)
-    }
-
-    fn uses_order_books(&mut self) -> bool {
-        self.has_order_streams()
-    }
-
-    fn has_subscribers_of(
-        &self,
-        instrument: protocol::InstrumentId,
-        market: &marketdata::Market,
-    ) -> bool {
-        self.has_streams_of(instrument, market)
-    }
-
-    fn subscriber_count(&self) -> usize {
-        self.connections.values().filter(|connection| !connection.names.is_empty()).count()
-    }
-}
-
-impl FeedPublisher for Streams {
-    fn wants_each_update(&self) -> bool {
-        Streams::wants_each_update(self)
-    }
-
-    fn feeds_began(&mut self, views: &Views) {
-        Streams::feeds_began(self, &views.market, &views.venues);
-    }
-
-    fn source_changed(&mut self, source: &FeedSource, is_live: bool) {
-        Streams::source_changed(self, source, is_live);
-    }
-
-    fn feeds_settled(&mut self, now: Stamp, views: &Views) {
-        if !self.is_unused() {
-            self.advance_feeds(now, &views.market, views);
-        }
-    }
-}
-
-impl LatencyPublisher for Streams {
-    fn wants_latency(&self) -> LatencySelection {
-        LatencySelection { all: Streams::wants_latency(self), accounts: Vec::new() }
-    }
-
-    fn publish_latency(&mut self, latencies: &LatencyReport, now: (Stamp, u64)) {
-        if let Some(stats) = &latencies.all {
-            Streams::publish_latency(self, stats, now);
-        }
     }
 }

@@ -9,10 +9,6 @@ use super::source::streams_mut;
 use super::symbol_stream::SymbolStream;
 
 impl Streams {
-    pub fn has_order_streams(&mut self) -> bool {
-        self.symbol_streams.iter_mut().flatten().any(|stream| stream.orders().is_some())
-    }
-
     /// Starts the streams that are new. Called when a command begins, before its events are in the books.
     #[inline]
     pub fn start_orders(&mut self, books: &OrderBooks) {

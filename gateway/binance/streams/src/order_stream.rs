@@ -62,15 +62,13 @@ impl OrderStream {
         for remaining in (0..count).rev() {
             let changes = parts.next().unwrap_or_default();
             publisher.publish(subscribers, |json| {
-                json.object(|json| {
-                    head(json, "orders", time, symbol);
-                    json.number_field("u", sequence.0);
-                    json.number_field("pu", previous.0);
-                    json.number_field("r", remaining as u64);
-                    json.flag_field("a", book.is_collecting());
-                    json.array_field("c", |json| {
-                        changes.iter().for_each(|it| json.object(|json| change(json, it)));
-                    });
+                head(json, "orders", time, symbol);
+                json.number_field("u", sequence.0);
+                json.number_field("pu", previous.0);
+                json.number_field("r", remaining as u64);
+                json.flag_field("a", book.is_collecting());
+                json.array_field("c", |json| {
+                    changes.iter().for_each(|it| json.object(|json| change(json, it)));
                 });
             });
             previous = sequence;

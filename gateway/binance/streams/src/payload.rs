@@ -76,12 +76,15 @@ pub(super) fn depth(json: &mut Json, symbol: &str, diff: &DepthDiff, time: Stamp
 
 pub(super) fn partial_depth(json: &mut Json, depth: &Depth, count: usize) {
     json.number_field("lastUpdateId", depth.last_update().0);
-    let levels = |json: &mut Json, side| {
-        let best = depth.levels(side).take(count);
-        best.for_each(|it| level(json, (it.price, it.quantity)));
-    };
-    json.array_field("bids", |json| levels(json, Side::Buy));
-    json.array_field("asks", |json| levels(json, Side::Sell));
+    json.array_field("bids", |json| levels(json, depth, Side::Buy, count));
+    json.array_field("asks", |json| levels(json, depth, Side::Sell, count));
+}
+
+/// The best levels of one side.
+pub fn levels(json: &mut Json, depth: &Depth, side: Side, limit: usize) {
+    for best in depth.levels(side).take(limit) {
+        level(json, (best.price, best.quantity));
+    }
 }
 
 pub fn level(json: &mut Json, (price, quantity): (Price, Amount)) {
@@ -234,10 +237,7 @@ pub(super) fn average_price(json: &mut Json, symbol: &str, average: &AveragePric
 pub(super) fn reference_price(json: &mut Json, symbol: &str, price: Option<Price>, time: Stamp) {
     json.text_field("e", "referencePrice");
     json.text_field("s", symbol);
-    match price {
-        Some(price) => json.decimal_field("r", price),
-        None => json.null_field("r"),
-    }
+    json.field_or_null("r", price, Json::decimal_field);
     json.time_field("t", time);
 }
 

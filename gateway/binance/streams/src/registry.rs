@@ -5,8 +5,9 @@ use std::sync::Arc;
 
 use gateway_core::StopNotice;
 use gateway_core::json::{Json, TimeUnit};
-use gateway_core::latency::{LatencyStats, report};
+use gateway_core::latency::{LatencyReport, LatencySelection, report};
 use gateway_core::options::Options;
+use gateway_core::state::publishers::{LatencyPublisher, MarketDataPublisher};
 use gateway_core::wire::outbox::{Close, Outbox};
 use marketdata::mirror::Fidelity;
 use marketdata::{Instrument, Market};
@@ -21,7 +22,7 @@ use super::market_stream::MarketStream;
 use super::name::{MarketTopic, Name, Stream, Topic, VenueTopic};
 use super::sbe_stream::{DEPTH_INTERVAL_NS, SNAPSHOT_INTERVAL_NS};
 use super::source::{Source, id_of, index_of, source_of, streams_mut, subscribers_mut};
-use super::subscribers::{ConnectionId, Encoding, MessageFormat, Publisher, Sink, Subscribers};
+use super::subscribers::{ConnectionId, MessageFormat, Publisher, Sink, Subscribers};
 use super::symbol_stream::SymbolStream;
 use super::venue_stream::VenueStream;
 use crate::venues::VenueBooks;
@@ -41,9 +42,8 @@ pub(super) struct Connection {
     pub(super) sink: Sink,
     pub(super) unit: TimeUnit,
     pub(super) is_combined: bool,
-    pub(super) encoding: Encoding,
-    /// The key that opened it, if it needed one.
-    key: Option<ApiKey>,
+    /// The key of a connection with SBE. One with JSON needs none.
+    pub(super) sbe_key: Option<ApiKey>,
     /// Returns the stream that a name stands for on this connection.
     stream_of: fn(&Name) -> Option<Stream>,
     /// Each with its position in the order of subscribing.
@@ -102,15 +102,66 @@ impl Publish for Streams {
     fn publish(&mut self, id: InstrumentId, topic: Topic, write: &dyn Fn(&mut Json)) {
         let mut streams = streams_mut(&mut self.symbol_streams, id).into_iter().flatten();
         if let Some(stream) = streams.find(|it| it.topic == topic) {
-            self.publisher.publish(&mut stream.subscribers, write);
+            self.publisher.publish_value(MessageKind::Log, &mut stream.subscribers, write);
         }
     }
 
     fn publish_to_market(&mut self, topic: MarketTopic, write: &dyn Fn(&mut Json)) {
         if let Some(stream) = self.market_streams.iter_mut().find(|it| it.topic == topic) {
-            let kind =
-                if topic == MarketTopic::State { MessageKind::Local } else { MessageKind::Log };
-            self.publisher.publish_as(kind, &mut stream.subscribers, write);
+            // These two follow the gateway's clock.
+            let is_local = matches!(topic, MarketTopic::State | MarketTopic::Latency);
+            let kind = if is_local { MessageKind::Local } else { MessageKind::Log };
+            self.publisher.publish_value(kind, &mut stream.subscribers, write);
+        }
+    }
+}
+
+impl MarketDataPublisher for Streams {
+    fn wake_subscribers(&mut self) {
+        self.publisher.wake_list.wake_all();
+    }
+
+    fn next_message(&self, next_update: Stamp) -> Stamp {
+        let streams = self.symbol_streams.iter().flatten();
+        let times =
+            streams.map(|it| it.next_message(self.now, next_update, self.publisher.dialect));
+        let has_others = !self.market_streams.is_empty() || !self.venue_streams.is_empty();
+        let of_others = has_others.then(|| next_update.min(next_boundary(self.now, SECOND_NS)));
+        times.chain(of_others).min().unwrap_or(Stamp::NEVER)
+    }
+
+    fn uses_order_books(&mut self) -> bool {
+        self.symbol_streams.iter_mut().flatten().any(|stream| stream.orders().is_some())
+    }
+
+    fn has_subscribers_of(&self, id: InstrumentId, market: &Market) -> bool {
+        let has_prices = |stream: &MarketStream| {
+            use MarketTopic::{BookTickers, MarkPrices, Tickers};
+            matches!(stream.topic, BookTickers | Tickers(_) | MarkPrices(_))
+        };
+        let Some(instrument) = self.publisher.dialect.instrument(market, id) else { return false };
+        let symbol = shown_symbol(instrument);
+        index_of(id).is_some_and(|index| self.active.contains(&index))
+            || self.market_streams.iter().any(has_prices)
+            || self.venue_streams.iter().any(|stream| stream.symbol.eq_ignore_ascii_case(symbol))
+    }
+
+    fn subscriber_count(&self) -> usize {
+        self.connections.values().filter(|connection| !connection.names.is_empty()).count()
+    }
+}
+
+impl LatencyPublisher for Streams {
+    fn wants_latency(&self) -> LatencySelection {
+        let all = self.market_streams.iter().any(|stream| stream.topic == MarketTopic::Latency);
+        LatencySelection { all, accounts: Vec::new() }
+    }
+
+    fn publish_latency(&mut self, latencies: &LatencyReport, now: (Stamp, u64)) {
+        if let Some(stats) = &latencies.all {
+            self.publish_to_market(MarketTopic::Latency, &|json| {
+                json.object(|json| report::event(json, stats, now));
+            });
         }
     }
 }
@@ -349,47 +400,10 @@ impl Streams {
         self.connections_made
     }
 
-    /// Whether the latency stream has subscribers.
-    pub fn wants_latency(&self) -> bool {
-        self.market_streams.iter().any(|stream| stream.topic == MarketTopic::Latency)
-    }
-
-    /// Publishes order latency, timed by the gateway's clock.
-    pub fn publish_latency(&mut self, stats: &LatencyStats, now: (Stamp, u64)) {
-        let streams = self.market_streams.iter_mut();
-        for stream in streams.filter(|stream| stream.topic == MarketTopic::Latency) {
-            self.publisher.publish_as(MessageKind::Local, &mut stream.subscribers, |json| {
-                json.object(|json| report::event(json, stats, now));
-            });
-        }
-    }
-
-    /// Returns the earliest time of a message, if the market does not change before `next_update`.
-    pub fn next_message(&self, next_update: Stamp) -> Stamp {
-        let streams = self.symbol_streams.iter().flatten();
-        let times =
-            streams.map(|it| it.next_message(self.now, next_update, self.publisher.dialect));
-        let has_others = !self.market_streams.is_empty() || !self.venue_streams.is_empty();
-        let of_others = has_others.then(|| next_update.min(next_boundary(self.now, SECOND_NS)));
-        times.chain(of_others).min().unwrap_or(Stamp::NEVER)
-    }
-
     /// Whether no stream has a subscriber.
     #[inline]
     pub fn is_idle(&self) -> bool {
         self.active.is_empty() && self.market_streams.is_empty() && self.venue_streams.is_empty()
-    }
-
-    pub(super) fn has_streams_of(&self, id: InstrumentId, market: &Market) -> bool {
-        let has_prices = |stream: &MarketStream| {
-            use MarketTopic::{BookTickers, MarkPrices, Tickers};
-            matches!(stream.topic, BookTickers | Tickers(_) | MarkPrices(_))
-        };
-        let Some(instrument) = self.publisher.dialect.instrument(market, id) else { return false };
-        let symbol = shown_symbol(instrument);
-        index_of(id).is_some_and(|index| self.active.contains(&index))
-            || self.market_streams.iter().any(has_prices)
-            || self.venue_streams.iter().any(|stream| stream.symbol.eq_ignore_ascii_case(symbol))
     }
 
     /// Whether it needs no events: it has no streams, and no connection that could wait for a symbol.
@@ -410,22 +424,17 @@ impl Streams {
 
     /// Drops expired replay buffers, and streams without subscribers.
     fn drop_unused(&mut self) {
-        let Streams {
-            symbol_streams: streams,
-            active,
-            publisher,
-            now,
-            market_streams,
-            venue_streams,
-            ..
-        } = self;
-        active.retain(|index| {
-            let Some(streams) = streams.get_mut(*index) else { return false };
-            streams.retain_mut(|stream| is_wanted(&mut stream.subscribers, publisher, *now));
+        let mut is_wanted = |subscribers: &mut Subscribers| {
+            self.publisher.drop_expired(subscribers, self.now);
+            !subscribers.is_empty()
+        };
+        self.active.retain(|index| {
+            let Some(streams) = self.symbol_streams.get_mut(*index) else { return false };
+            streams.retain_mut(|stream| is_wanted(&mut stream.subscribers));
             !streams.is_empty()
         });
-        market_streams.retain_mut(|stream| is_wanted(&mut stream.subscribers, publisher, *now));
-        venue_streams.retain_mut(|stream| is_wanted(&mut stream.subscribers, publisher, *now));
+        self.market_streams.retain_mut(|stream| is_wanted(&mut stream.subscribers));
+        self.venue_streams.retain_mut(|stream| is_wanted(&mut stream.subscribers));
     }
 
     fn instrument_defined(&mut self, defined: &InstrumentDefined, market: &Market) {
@@ -465,9 +474,7 @@ impl Streams {
         is_combined: bool,
     ) -> ConnectionId {
         let id = self.connect(outbox, unit, is_combined);
-        self.connections
-            .entry(id)
-            .and_modify(|it| (it.encoding, it.key) = (Encoding::Sbe, Some(key)));
+        self.connections.entry(id).and_modify(|it| it.sbe_key = Some(key));
         self.read_names_with(id, Name::sbe_stream);
         self.sbe_connections += 1;
         id
@@ -486,8 +493,7 @@ impl Streams {
             sink,
             unit,
             is_combined,
-            encoding: Encoding::Json,
-            key: None,
+            sbe_key: None,
             stream_of: |name| name.stream.clone(),
             names,
             subscribed: 0,
@@ -502,13 +508,13 @@ impl Streams {
         for name in self.list(id) {
             self.leave(id, &name);
         }
-        if self.connections.remove(&id).is_some_and(|it| it.encoding == Encoding::Sbe) {
+        if self.connections.remove(&id).is_some_and(|it| it.sbe_key.is_some()) {
             self.sbe_connections -= 1;
         }
     }
 
     fn key_removed(&self, key: ApiKey) {
-        for connection in self.connections.values().filter(|it| it.key == Some(key)) {
+        for connection in self.connections.values().filter(|it| it.sbe_key == Some(key)) {
             if let Sink::Socket(outbox) = &connection.sink {
                 outbox.close(Close::KeyRevoked);
             }
@@ -583,18 +589,14 @@ impl Streams {
         if connection.is_combined == is_combined {
             return;
         }
-        let forms = connection.names.iter().map(|(name, (_, source))| {
-            (MessageFormat { name: Arc::clone(name), is_combined, unit: connection.unit }, source)
-        });
-        let (sequence, now) = (self.publisher.sequence, self.now);
-        for (form, source) in forms {
+        for (name, (_, source)) in &connection.names {
             let streams =
                 (&mut *self.symbol_streams, &mut *self.market_streams, &mut *self.venue_streams);
-            let subscribers = subscribers_mut(streams, source);
-            let Some(subscribers) = subscribers else { continue };
-            let before = MessageFormat { is_combined: !is_combined, ..form.clone() };
-            subscribers.join(form, id, connection.sink.clone(), sequence);
-            subscribers.leave(&before, id, now);
+            let Some(subscribers) = subscribers_mut(streams, source) else { continue };
+            let before = connection.form(name);
+            let form = MessageFormat { is_combined, ..before.clone() };
+            subscribers.join(form, id, connection.sink.clone(), self.publisher.sequence);
+            subscribers.leave(&before, id, self.now);
         }
         connection.is_combined = is_combined;
     }
@@ -736,9 +738,4 @@ impl Streams {
             }
         }
     }
-}
-
-fn is_wanted(subscribers: &mut Subscribers, publisher: &mut Publisher, now: Stamp) -> bool {
-    publisher.drop_expired(subscribers, now);
-    !subscribers.is_empty()
 }

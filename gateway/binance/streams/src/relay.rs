@@ -120,7 +120,7 @@ impl Relay {
 
     /// Takes the messages since the last call.
     pub fn take(&mut self) -> Vec<StreamPayload> {
-        self.buffer.take()
+        std::mem::take(&mut *self.buffer.lock())
     }
 }
 

@@ -8,28 +8,13 @@ use super::elapsed::Elapsed;
 use super::name::SbeTopic;
 use super::payload::Top;
 use super::sbe_payload;
-use super::subscribers::{Publisher, Subscribers};
+use super::subscribers::Output;
 
 pub(super) const DEPTH_INTERVAL_NS: u64 = 20 * MILLISECOND_NS;
 pub(super) const SNAPSHOT_INTERVAL_NS: u64 = 50 * MILLISECOND_NS;
 /// A message is sent early when it has collected this many trades or book changes. The schema counts the levels
 /// of a side in 16 bits.
 pub(super) const ENTRIES_MAX: usize = 8_192;
-
-/// Where the messages of a stream go.
-pub(super) struct Output<'a> {
-    pub(super) instrument: &'a Instrument,
-    pub(super) subscribers: &'a Subscribers,
-    pub(super) publisher: &'a mut Publisher,
-}
-
-impl Output<'_> {
-    #[inline]
-    fn send(&mut self, write: impl FnOnce(&mut Vec<u8>, &str)) {
-        let symbol = self.instrument.symbol();
-        self.publisher.publish_binary(self.subscribers, |out| write(out, symbol));
-    }
-}
 
 #[derive(Debug)]
 pub(super) enum SbeStream {
@@ -97,7 +82,7 @@ impl SbeStream {
                 let depth = &output.instrument.depth;
                 let (top, update) = (Top::of(depth), depth.last_update());
                 if std::mem::replace(sent, top) != top {
-                    output.send(|out, symbol| {
+                    output.send_binary(|out, symbol| {
                         sbe_payload::best_bid_ask(out, symbol, update, &top, time)
                     });
                 }
@@ -117,8 +102,9 @@ impl SbeStream {
             SbeStream::Depth20 { is_due } if *is_due => {
                 let Some(boundary) = elapsed.first(SNAPSHOT_INTERVAL_NS) else { return };
                 let depth = &output.instrument.depth;
-                output
-                    .send(|out, symbol| sbe_payload::depth_snapshot(out, symbol, depth, boundary));
+                output.send_binary(|out, symbol| {
+                    sbe_payload::depth_snapshot(out, symbol, depth, boundary)
+                });
                 *is_due = false;
             }
             _ => {}
@@ -128,7 +114,7 @@ impl SbeStream {
 
 fn send_trades(trades: &mut Vec<Trade>, time: Stamp, output: &mut Output<'_>) {
     if !trades.is_empty() {
-        output.send(|out, symbol| sbe_payload::trades(out, symbol, trades, time));
+        output.send_binary(|out, symbol| sbe_payload::trades(out, symbol, trades, time));
         trades.clear();
     }
 }
@@ -154,7 +140,9 @@ impl DepthChanges {
 
     fn send(&mut self, time: Stamp, mut output: Output<'_>) {
         let first = std::mem::replace(&mut self.first_update, self.diff.last_update().next());
-        output.send(|out, symbol| sbe_payload::depth_diff(out, symbol, first, &self.diff, time));
+        output.send_binary(|out, symbol| {
+            sbe_payload::depth_diff(out, symbol, first, &self.diff, time)
+        });
         self.diff.clear();
         self.count = 0;
     }

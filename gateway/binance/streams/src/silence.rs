@@ -2,6 +2,7 @@
 
 use gateway_core::request_log::{Silence, flags};
 use gateway_core::state::Views;
+use user_input::spelling;
 
 use super::dialect::Dialect;
 use super::name::{Name, Stream, VenueTopic};
@@ -28,8 +29,6 @@ const TOPICS: [&str; 18] = [
     "obi",
     "consolidated",
 ];
-/// In a similar topic, one character in this many may differ.
-const CHARACTERS_PER_TYPO: usize = 3;
 
 pub(super) fn silence_of(
     name: &Name,
@@ -63,14 +62,9 @@ pub(super) fn silence_over_http(text: &str, dialect: &Dialect, views: &Views) ->
 /// Returns the name of an existing stream whose topic resembles that of `name`.
 pub(super) fn similar_name(name: &Name, stream_of: fn(&Name) -> Option<Stream>) -> Option<String> {
     let (symbol, topic) = name.text.split_once('@')?;
-    let topic = topic.to_lowercase();
-    let similar = TOPICS.iter().filter_map(|known| {
-        let typos = strsim::damerau_levenshtein(&topic, &known.to_lowercase());
-        let candidate = Name::parse(&format!("{symbol}@{known}")).ok()?;
-        let is_similar = typos * CHARACTERS_PER_TYPO <= known.len();
-        (is_similar && stream_of(&candidate).is_some()).then_some((typos, candidate))
-    });
-    let (_, nearest) = similar.min_by_key(|(typos, _)| *typos)?;
+    let with_topic = |topic: &str| Name::parse(&format!("{symbol}@{topic}")).ok();
+    let exists = |topic: &&str| with_topic(topic).is_some_and(|name| stream_of(&name).is_some());
+    let nearest = with_topic(spelling::nearest(topic, TOPICS.into_iter().filter(exists))?)?;
     // An SBE connection lacks streams whose names are right for JSON.
     (nearest.text != name.text).then(|| nearest.text.to_string())
 }

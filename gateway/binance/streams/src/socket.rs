@@ -1,12 +1,12 @@
 //! A WebSocket connection for streams: one task that reads the client's messages and writes its outbox.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use gateway_core::error::ApiError;
 use gateway_core::gateway::ConnectionPermit;
 use gateway_core::json::TimeUnit;
 use gateway_core::options::Options;
+use gateway_core::state::ViewCore;
 use gateway_core::state::limits::MessageLimiter;
 use gateway_core::wire::fairness::Fairness;
 use gateway_core::wire::outbox::{Close, Outbox};
@@ -25,7 +25,7 @@ use super::request_log::{log_subscriptions, with_advice};
 use super::route::{Route, Subscriber};
 use super::server::StreamServer;
 use super::subscribers::Sink;
-use super::{Name, TooManyStreams};
+use super::{Name, Streams, TooManyStreams};
 
 /// The parameters from a connection's URL.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -44,8 +44,7 @@ pub struct Start {
 pub struct Connection {
     outbox: Arc<Outbox>,
     start: Start,
-    messages_per_second: u32,
-    pong_timeout: Duration,
+    route: Route,
     subscriptions: Subscriptions,
 }
 
@@ -68,7 +67,7 @@ impl Connection {
     pub fn open(
         server: &Arc<StreamServer>,
         start: Start,
-        route: &Route,
+        route: Route,
         fairness: &Fairness,
     ) -> Result<Connection, ApiError> {
         let outbox = Arc::new(server.gateway.outbox());
@@ -79,17 +78,11 @@ impl Connection {
             connection: server.gateway.next_connection(),
             unit: start.unit,
         });
-        let of_market = connect(server, &outbox, &start, route, of_users.as_ref());
+        let of_market = connect(server, &outbox, &start, &route, of_users.as_ref());
         let of_market = of_market.ok_or_else(ApiError::shutting_down)?;
         let subscriptions = Subscriptions { of_market, of_users };
         subscriptions.of_market.check_is_current()?;
-        Ok(Connection {
-            outbox,
-            start,
-            messages_per_second: route.messages_per_second,
-            pong_timeout: route.pong_timeout,
-            subscriptions,
-        })
+        Ok(Connection { outbox, start, route, subscriptions })
     }
 
     /// Serves the connection to its end.
@@ -99,18 +92,18 @@ impl Connection {
         fairness: &Fairness,
         admitted: ConnectionPermit,
     ) {
-        let Connection { outbox, start, messages_per_second, pong_timeout, subscriptions } = self;
+        let Connection { outbox, start, route, subscriptions } = self;
         let Subscriptions { of_market, of_users } = &subscriptions;
         let control = |text: &str| {
             fairness.interceptor().into_iter().for_each(|it| it.control(text));
             handle_control(of_market, &outbox, of_users.as_ref(), &start, text);
         };
-        let mut listener = Listener::new(messages_per_second, &outbox, control);
+        let mut listener = Listener::new(route.messages_per_second, &outbox, control);
         let gateway = &of_market.server.gateway;
         let read = |codec: &mut Codec, liveness: &mut Liveness, now| {
             listener.read(codec, liveness, now).map_err(|ended| gateway.delay_close(ended, codec))
         };
-        let options = &Options { pong_timeout, ..gateway.options.clone() };
+        let options = &Options { pong_timeout: route.pong_timeout, ..gateway.options.clone() };
         let ended = run_connection(&mut socket, &outbox, options, fairness, read).await;
         if ended == Some(Close::Moved) {
             gateway.catch_up_for_move().await;
@@ -156,17 +149,7 @@ fn connect(
         close_for_too_many_streams(outbox, None);
     }
     let connected = ConnectionGuard { server: Arc::clone(server), id };
-    if !start.is_of_web_ui {
-        log_subscriptions(&connected, &core, &streams, &names, subscriber.is_some());
-    }
-    if let Some(subscriber) = subscriber {
-        server.users.lock().follow(
-            &core,
-            subscriber,
-            &Request::Subscribe(names),
-            start.is_combined,
-        );
-    }
+    follow(&connected, &core, &streams, subscriber, start, &Request::Subscribe(names));
     Some(connected)
 }
 
@@ -183,35 +166,40 @@ fn handle_control(
     start: &Start,
     text: &str,
 ) {
-    let response = match parse_control(text) {
-        Ok(control) => {
-            let Ok(core) = connected.server.gateway.current_views() else { return };
-            let views = &core.views;
-            let mut streams = connected.server.market.lock();
-            let Ok(response) = streams.control(connected.id, &control, &views.market) else {
-                return close_for_too_many_streams(outbox, Some(control.id));
-            };
-            // Queued under the lock, so that a later event cannot overtake it.
-            outbox.push(&[response.as_bytes()]);
-            if let Request::Subscribe(names) = &control.request
-                && !start.is_of_web_ui
-            {
-                log_subscriptions(connected, &core, &streams, names, subscriber.is_some());
-            }
-            if let Some(subscriber) = subscriber {
-                let is_combined = streams.is_combined(connected.id);
-                connected.server.users.lock().follow(
-                    &core,
-                    subscriber,
-                    &control.request,
-                    is_combined,
-                );
-            }
-            return;
+    let control = match parse_control(text) {
+        Ok(control) => control,
+        Err(rejection) => {
+            return outbox.push(&[with_advice(rejection, text, connected).body().as_bytes()]);
         }
-        Err(rejection) => with_advice(rejection, text, connected).body(),
     };
+    let Ok(core) = connected.server.gateway.current_views() else { return };
+    let mut streams = connected.server.market.lock();
+    let Ok(response) = streams.control(connected.id, &control, &core.views.market) else {
+        return close_for_too_many_streams(outbox, Some(control.id));
+    };
+    // Queued under the lock, so that a later event cannot overtake it.
     outbox.push(&[response.as_bytes()]);
+    follow(connected, &core, &streams, subscriber, start, &control.request);
+}
+
+/// Passes a request that the market streams have executed to the request log and to the streams of user data.
+fn follow(
+    connected: &ConnectionGuard,
+    core: &ViewCore,
+    streams: &Streams,
+    subscriber: Option<&Subscriber>,
+    start: &Start,
+    request: &Request,
+) {
+    if let Request::Subscribe(names) = request
+        && !start.is_of_web_ui
+    {
+        log_subscriptions(connected, core, streams, names, subscriber.is_some());
+    }
+    if let Some(subscriber) = subscriber {
+        let is_combined = streams.is_combined(connected.id);
+        connected.server.users.lock().follow(core, subscriber, request, is_combined);
+    }
 }
 
 /// Reads the messages of a stream client.
@@ -263,6 +251,8 @@ fn since(opened_at: Instant, now: Instant) -> Stamp {
 
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
     use std::collections::VecDeque;
     use std::io;
     use std::pin::Pin;

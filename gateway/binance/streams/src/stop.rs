@@ -10,7 +10,7 @@ use super::name::MarketTopic;
 use super::payload;
 use super::registry::{Connection, Streams};
 use super::source::Source;
-use super::subscribers::{Encoding, Sink, combined};
+use super::subscribers::{Sink, combined};
 
 impl Streams {
     /// Sends `serverShutdown` on every connection. Their streams go on.
@@ -66,7 +66,7 @@ impl Connection {
 
     fn send_notice(&self, notice: StopNotice) {
         let payload = Json::of(self.unit, |json| payload::server_shutdown(json, notice));
-        let message = if self.is_combined && self.encoding == Encoding::Json {
+        let message = if self.is_combined && self.sbe_key.is_none() {
             combined("!serverShutdown", &payload)
         } else {
             payload.into()

@@ -5,25 +5,18 @@ use std::sync::Arc;
 use gateway_core::json::{Json, TimeUnit};
 use gateway_core::wire::fan_out::WakeList;
 use gateway_core::wire::outbox::{BinaryMessage, Outbox};
+use marketdata::Instrument;
 use protocol::{Sequence, Stamp};
 
 use super::ccxt_symbols::CcxtSymbols;
 use super::dialect::Dialect;
 use super::event_queue::EventQueue;
 use super::history::{MessageKind, ReplayBudget, ReplayBuffer, SentMessage};
-use super::message_buffer::MessageBuffer;
+use super::message_buffer::{MessageBuffer, StreamPayload};
 
 /// Identifies a connection for the lifetime of the gateway.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ConnectionId(pub(super) u64);
-
-/// The encoding of a connection's stream messages. Control messages are always JSON.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub enum Encoding {
-    #[default]
-    Json,
-    Sbe,
-}
 
 /// The destination of a connection's messages.
 #[derive(Debug, Clone)]
@@ -48,7 +41,10 @@ impl Sink {
                 outbox.publish(&symbols.rename(message), wake_list)
             }
             Sink::Events(queue) => queue.push(sequence, kind, Arc::clone(message), wake_list),
-            Sink::Buffer(basket) => basket.put(name, message),
+            Sink::Buffer(buffer) => {
+                let payload = Arc::clone(message);
+                buffer.lock().push(StreamPayload { stream: Arc::clone(name), payload });
+            }
         }
     }
 }
@@ -133,20 +129,15 @@ impl Subscribers {
     }
 
     pub(super) fn replay_buffer(&self, unit: TimeUnit) -> Option<&ReplayBuffer> {
-        self.replay_buffers.get(unit_index(unit)).and_then(Option::as_ref)
-    }
-
-    fn replay_buffer_mut(&mut self, unit: TimeUnit) -> Option<&mut Option<ReplayBuffer>> {
-        self.replay_buffers.get_mut(unit_index(unit))
+        self.replay_buffers[unit_index(unit)].as_ref()
     }
 
     /// Keeps its messages as if a subscriber over HTTP had just left.
     pub(super) fn keep_messages(&mut self, unit: TimeUnit, sequence: Sequence, now: Stamp) {
-        if let Some(buffer) = self.replay_buffer_mut(unit) {
-            let buffer = buffer.get_or_insert_with(|| ReplayBuffer::new(sequence));
-            buffer.join();
-            buffer.leave(now);
-        }
+        let buffer = self.replay_buffers[unit_index(unit)]
+            .get_or_insert_with(|| ReplayBuffer::new(sequence));
+        buffer.join();
+        buffer.leave(now);
     }
 
     /// Adds a new subscriber. `now` is the last complete sequence.
@@ -157,7 +148,8 @@ impl Subscribers {
         sink: Sink,
         now: Sequence,
     ) {
-        if let (Sink::Events(_), Some(buffer)) = (&sink, self.replay_buffer_mut(form.unit)) {
+        if let Sink::Events(_) = sink {
+            let buffer = &mut self.replay_buffers[unit_index(form.unit)];
             buffer.get_or_insert_with(|| ReplayBuffer::new(now)).join();
         }
         match self.groups.binary_search_by(|group| group.form.order().cmp(&form.order())) {
@@ -179,7 +171,9 @@ impl Subscribers {
             self.groups.remove(at);
         }
         self.assert_invariants();
-        if let (Sink::Events(_), Some(Some(buffer))) = (sink, self.replay_buffer_mut(form.unit)) {
+        if let (Sink::Events(_), Some(buffer)) =
+            (sink, &mut self.replay_buffers[unit_index(form.unit)])
+        {
             buffer.leave(now);
         }
     }
@@ -218,9 +212,18 @@ impl Publisher {
         }
     }
 
-    /// `write` writes one JSON value: the raw payload.
-    pub(super) fn publish(&mut self, subscribers: &mut Subscribers, write: impl Fn(&mut Json)) {
-        self.publish_as(MessageKind::Log, subscribers, write);
+    /// Publishes an object with these fields, which follows from the log.
+    pub(super) fn publish(&mut self, subscribers: &mut Subscribers, fields: impl Fn(&mut Json)) {
+        self.publish_as(MessageKind::Log, subscribers, fields);
+    }
+
+    pub(super) fn publish_as(
+        &mut self,
+        kind: MessageKind,
+        subscribers: &mut Subscribers,
+        fields: impl Fn(&mut Json),
+    ) {
+        self.publish_value(kind, subscribers, |json| json.object(&fields));
     }
 
     /// Sends an object with these fields to some subscribers only. It has no event id of its own, and is not kept.
@@ -239,7 +242,8 @@ impl Publisher {
         }
     }
 
-    pub(super) fn publish_as(
+    /// `write` writes one JSON value: the raw payload.
+    pub(super) fn publish_value(
         &mut self,
         kind: MessageKind,
         subscribers: &mut Subscribers,
@@ -253,7 +257,7 @@ impl Publisher {
             let mut json = Json::new(unit);
             write(&mut json);
             let payload = Arc::from(json.finish());
-            if let Some(Some(buffer)) = subscribers.replay_buffer_mut(unit) {
+            if let Some(buffer) = &mut subscribers.replay_buffers[unit_index(unit)] {
                 let (sequence, order) = (self.sequence, self.ordinal);
                 let message =
                     SentMessage { sequence, ordinal: order, kind, payload: Arc::clone(&payload) };
@@ -268,34 +272,45 @@ impl Publisher {
         }
     }
 
-    /// `write` appends one binary message. It has no wrapper and no time unit, so all subscribers get the same bytes.
-    #[inline]
-    pub(super) fn publish_binary(
-        &mut self,
-        subscribers: &Subscribers,
-        write: impl FnOnce(&mut Vec<u8>),
-    ) {
-        self.scratch.clear();
-        write(&mut self.scratch);
-        self.send_scratch(subscribers);
-    }
-
-    fn send_scratch(&mut self, subscribers: &Subscribers) {
-        let message = BinaryMessage::new(&self.scratch);
-        for (_, sink) in subscribers.groups.iter().flat_map(|group| &group.members) {
-            if let Sink::Socket(outbox) = sink {
-                outbox.publish_binary(&message, &mut self.wake_list);
-            }
-        }
-    }
-
     /// Drops the replay buffers that no subscriber resumed in time.
     pub(super) fn drop_expired(&mut self, subscribers: &mut Subscribers, now: Stamp) {
         for buffer in &mut subscribers.replay_buffers {
-            if buffer.as_ref().is_some_and(|it| it.is_expired(now, self.resume_kept_ns))
-                && let Some(forgotten) = buffer.take()
+            if let Some(forgotten) =
+                buffer.take_if(|kept| kept.is_expired(now, self.resume_kept_ns))
             {
                 self.replay_budget.forget(forgotten);
+            }
+        }
+    }
+}
+
+/// Where the messages of one instrument's stream go.
+pub(super) struct Output<'a> {
+    pub(super) instrument: &'a Instrument,
+    pub(super) subscribers: &'a mut Subscribers,
+    pub(super) publisher: &'a mut Publisher,
+}
+
+impl Output<'_> {
+    /// Publishes an object with these fields.
+    pub(super) fn send(&mut self, fields: impl Fn(&mut Json)) {
+        self.publisher.publish(self.subscribers, fields);
+    }
+
+    /// `write` gets the symbol, and appends one binary message. It has no wrapper and no time unit, so all
+    /// subscribers get the same bytes.
+    #[inline]
+    pub(super) fn send_binary(&mut self, write: impl FnOnce(&mut Vec<u8>, &str)) {
+        self.publisher.scratch.clear();
+        write(&mut self.publisher.scratch, self.instrument.symbol());
+        self.send_scratch();
+    }
+
+    fn send_scratch(&mut self) {
+        let message = BinaryMessage::new(&self.publisher.scratch);
+        for (_, sink) in self.subscribers.groups.iter().flat_map(|group| &group.members) {
+            if let Sink::Socket(outbox) = sink {
+                outbox.publish_binary(&message, &mut self.publisher.wake_list);
             }
         }
     }

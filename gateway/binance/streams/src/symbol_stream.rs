@@ -6,11 +6,11 @@ use protocol::{Amount, MILLISECOND_NS, Price, SECOND_NS, Side, Stamp, TradeId};
 
 use super::dialect::{BookHistory, Dialect, shown_symbol};
 use super::elapsed::{Elapsed, next_boundary};
-use super::name::{Levels, Speed, TickerKind, Topic, Zone};
+use super::name::{Speed, TickerKind, Topic, Zone};
 use super::order_stream::OrderStream;
 use super::payload::{self, Top};
-use super::sbe_stream::{Output, SbeStream};
-use super::subscribers::{Publisher, Subscribers};
+use super::sbe_stream::SbeStream;
+use super::subscribers::{Output, Publisher, Subscribers};
 
 /// The maximum number of closed candles that a stream sends when log time jumps. Older ones are skipped.
 const CLOSED_CANDLES_MAX: usize = 1_000;
@@ -140,29 +140,21 @@ impl SymbolStream {
         instrument: &Instrument,
         publisher: &mut Publisher,
     ) {
-        let dialect = publisher.dialect;
+        let write = publisher.dialect.trade;
+        let mut output = Output { instrument, subscribers: &mut self.subscribers, publisher };
         match &mut self.state {
-            State::Trade => publisher.publish(&mut self.subscribers, |json| {
-                json.object(|json| (dialect.trade)(json, shown_symbol(instrument), trade, stamp));
-            }),
+            State::Trade => output.send(|json| write(json, shown_symbol(instrument), trade, stamp)),
             State::AggregateTrade(run) => match run {
                 Some(run) if run.id == trade.aggregate => {
                     run.quantity += Amount::from(trade.quantity);
                     run.last_trade = trade.trade;
                 }
-                _ => {
-                    let before = run.replace(begin_aggregate(trade, stamp));
-                    self.end_aggregate(before, instrument, publisher);
-                }
+                _ => end_aggregate(run.replace(begin_aggregate(trade, stamp)), output),
             },
             State::Kline { is_due, .. }
             | State::Ticker { is_due, .. }
             | State::AveragePrice { is_due, .. } => *is_due = true,
-            State::Sbe(stream) => stream.trade(
-                trade,
-                stamp,
-                Output { instrument, subscribers: &self.subscribers, publisher },
-            ),
+            State::Sbe(stream) => stream.trade(trade, stamp, output),
             State::BookTicker { .. }
             | State::Depth(..)
             | State::Published
@@ -187,22 +179,8 @@ impl SymbolStream {
         *is_due = false;
         let (symbol, status) = (instrument.symbol(), instrument.definition.status);
         publisher.publish(&mut self.subscribers, |json| {
-            json.object(|json| payload::auction(json, symbol, status, auction, stamp));
+            payload::auction(json, symbol, status, auction, stamp);
         });
-    }
-
-    fn end_aggregate(
-        &mut self,
-        run: Option<AggregateTrade>,
-        instrument: &Instrument,
-        publisher: &mut Publisher,
-    ) {
-        if let Some(run) = run {
-            let write = publisher.dialect.aggregate_trade;
-            publisher.publish(&mut self.subscribers, |json| {
-                json.object(|json| write(json, shown_symbol(instrument), &run));
-            });
-        }
     }
 
     pub(super) fn book_changed(
@@ -212,12 +190,9 @@ impl SymbolStream {
         instrument: &Instrument,
         publisher: &mut Publisher,
     ) {
+        let output = Output { instrument, subscribers: &mut self.subscribers, publisher };
         match &mut self.state {
-            State::Sbe(stream) => stream.book_changed(
-                change,
-                stamp,
-                Output { instrument, subscribers: &self.subscribers, publisher },
-            ),
+            State::Sbe(stream) => stream.book_changed(change, stamp, output),
             State::Depth(diff, history) => {
                 diff.add(change);
                 history.changed = Some(stamp);
@@ -241,24 +216,18 @@ impl SymbolStream {
         {
             return self.send_due(Elapsed { before: just_before(now), now }, instrument, publisher);
         }
+        let mut output = Output { instrument, subscribers: &mut self.subscribers, publisher };
         match &mut self.state {
-            State::AggregateTrade(run) => {
-                let run = run.take();
-                self.end_aggregate(run, instrument, publisher);
-            }
-            State::Sbe(stream) => {
-                stream.settle(Output { instrument, subscribers: &self.subscribers, publisher })
-            }
+            State::AggregateTrade(run) => end_aggregate(run.take(), output),
+            State::Sbe(stream) => stream.settle(output),
             State::BookTicker { touched, sent } => {
                 let Some(stamp) = touched.take() else { return };
-                let (top, write) = (Top::of(&instrument.depth), publisher.dialect.book_ticker);
+                let top = Top::of(&instrument.depth);
                 if top != *sent {
                     *sent = top;
-                    let (symbol, update) =
-                        (shown_symbol(instrument), instrument.depth.last_update());
-                    publisher.publish(&mut self.subscribers, |json| {
-                        json.object(|json| write(json, symbol, update, &top, stamp));
-                    });
+                    let write = output.publisher.dialect.book_ticker;
+                    let update = instrument.depth.last_update();
+                    output.send(|json| write(json, shown_symbol(instrument), update, &top, stamp));
                 }
             }
             _ => {}
@@ -302,97 +271,73 @@ impl SymbolStream {
         instrument: &Instrument,
         publisher: &mut Publisher,
     ) {
-        match self.topic {
-            Topic::Trade | Topic::AggregateTrade | Topic::BookTicker | Topic::Orders => {}
-            Topic::MarkPrice(_) | Topic::Liquidation => {}
-            Topic::Depth(speed) => self.send_due_depth(speed, elapsed, instrument, publisher),
-            Topic::PartialDepth(levels, speed) => {
-                self.send_due_partial_depth(levels, speed, elapsed, instrument, publisher);
-            }
-            Topic::Kline(interval, zone) => {
-                self.send_due_kline(interval, zone, elapsed, instrument, publisher);
-            }
-            Topic::ContinuousKline(interval) => {
-                self.send_due_kline(interval, Zone::Utc, elapsed, instrument, publisher);
-            }
-            Topic::Ticker(kind) => self.send_due_ticker(kind, elapsed, instrument, publisher),
-            Topic::AveragePrice => self.send_due_average_price(elapsed, instrument, publisher),
-            Topic::ReferencePrice => self.send_due_reference_price(elapsed, instrument, publisher),
-            Topic::Auction => self.send_due_auction(elapsed, instrument, publisher),
-            Topic::Sbe(_) => {
-                if let State::Sbe(stream) = &mut self.state {
-                    stream.send_due(
-                        elapsed,
-                        Output { instrument, subscribers: &self.subscribers, publisher },
-                    );
+        let output = Output { instrument, subscribers: &mut self.subscribers, publisher };
+        match &mut self.state {
+            State::Trade | State::AggregateTrade(_) | State::BookTicker { .. } => {}
+            State::Orders(_) | State::Published => {}
+            State::Depth(..) => self.state.send_due_depth(self.topic, elapsed, output),
+            State::PartialDepth { .. } => self.state.send_due_levels(self.topic, elapsed, output),
+            State::Kline { .. } => self.state.send_due_kline(self.topic, elapsed, output),
+            State::Ticker { .. } => self.state.send_due_ticker(self.topic, elapsed, output),
+            State::AveragePrice { .. } => self.state.send_due_average_price(elapsed, output),
+            State::ReferencePrice(_) => self.state.send_due_reference_price(elapsed, output),
+            State::Sbe(stream) => stream.send_due(elapsed, output),
+            State::Auction { is_due } => {
+                let Some(boundary) = elapsed.first(SECOND_NS) else { return };
+                let is_running = instrument.auction.is_some_and(|auction| auction.is_collecting);
+                if std::mem::take(is_due) && is_running {
+                    self.auction_changed(boundary, instrument, publisher);
                 }
             }
         }
     }
+}
 
-    fn send_due_depth(
-        &mut self,
-        speed: Speed,
-        elapsed: Elapsed,
-        instrument: &Instrument,
-        publisher: &mut Publisher,
-    ) {
-        let State::Depth(diff, history) = &mut self.state else { return };
+impl State {
+    fn send_due_depth(&mut self, topic: Topic, elapsed: Elapsed, mut output: Output<'_>) {
+        let (Topic::Depth(speed), State::Depth(diff, history)) = (topic, self) else { return };
         let Some(boundary) = elapsed.first(speed.interval_ns()) else { return };
         if !diff.is_empty() {
-            let write = publisher.dialect.depth;
-            publisher.publish(&mut self.subscribers, |json| {
-                json.object(|json| write(json, shown_symbol(instrument), diff, *history, boundary));
-            });
+            let write = output.publisher.dialect.depth;
+            let symbol = shown_symbol(output.instrument);
+            output.send(|json| write(json, symbol, diff, *history, boundary));
             history.previous = diff.last_update();
             diff.clear();
         }
     }
 
-    fn send_due_partial_depth(
-        &mut self,
-        levels: Levels,
-        speed: Speed,
-        elapsed: Elapsed,
-        instrument: &Instrument,
-        publisher: &mut Publisher,
-    ) {
-        let State::PartialDepth { is_due, history } = &mut self.state else { return };
+    fn send_due_levels(&mut self, topic: Topic, elapsed: Elapsed, mut output: Output<'_>) {
+        let Topic::PartialDepth(levels, speed) = topic else { return };
+        let State::PartialDepth { is_due, history } = self else { return };
         let Some(boundary) = elapsed.first(speed.interval_ns()) else { return };
         if std::mem::take(is_due) {
-            let (write, depth) = (publisher.dialect.partial_depth, &instrument.depth);
-            let symbol = shown_symbol(instrument);
-            publisher.publish(&mut self.subscribers, |json| {
-                json.object(|json| write(json, symbol, depth, levels.count(), *history, boundary));
-            });
+            let write = output.publisher.dialect.partial_depth;
+            let depth = &output.instrument.depth;
+            let symbol = shown_symbol(output.instrument);
+            output.send(|json| write(json, symbol, depth, levels.count(), *history, boundary));
             history.previous = depth.last_update();
         }
     }
 
-    fn send_due_kline(
-        &mut self,
-        interval: Interval,
-        zone: Zone,
-        elapsed: Elapsed,
-        instrument: &Instrument,
-        publisher: &mut Publisher,
-    ) {
-        let State::Kline { is_due, next_close } = &mut self.state else { return };
-        let (offset, symbol) = (zone.offset_minutes(), shown_symbol(instrument));
-        let write = match self.topic {
+    fn send_due_kline(&mut self, topic: Topic, elapsed: Elapsed, mut output: Output<'_>) {
+        let (Topic::Kline(interval, _) | Topic::ContinuousKline(interval)) = topic else { return };
+        let State::Kline { is_due, next_close } = self else { return };
+        let instrument = output.instrument;
+        let offset = match topic {
+            Topic::Kline(_, zone @ Zone::Utc8) => zone.offset_minutes(),
+            _ => instrument.candle_offset_minutes(interval, elapsed.now),
+        };
+        let symbol = shown_symbol(instrument);
+        let write = match topic {
             Topic::ContinuousKline(_) => payload::continuous_kline,
             _ => payload::kline,
         };
-        let step = candle_step(interval, publisher.dialect);
+        let step = candle_step(interval, output.publisher.dialect);
         // There is no boundary between the subscription and the start of the first span.
         let next_close =
             next_close.get_or_insert_with(|| interval.next_open(elapsed.before, offset));
         let mut send = |candle: &marketdata::Candle, time, is_closed| {
-            publisher.publish(&mut self.subscribers, |json| {
-                json.object(|json| {
-                    write(json, symbol, interval.as_str(), candle, time, is_closed);
-                });
-            });
+            output.send(|json| write(json, symbol, interval.as_str(), candle, time, is_closed));
         };
         // A message at the end of the candle is the closed one.
         if let Some(boundary) = elapsed.first(step).filter(|it| it < next_close)
@@ -417,69 +362,49 @@ impl SymbolStream {
         *is_due = false;
     }
 
-    fn send_due_ticker(
-        &mut self,
-        kind: TickerKind,
-        elapsed: Elapsed,
-        instrument: &Instrument,
-        publisher: &mut Publisher,
-    ) {
-        let State::Ticker { is_due, minute, sent } = &mut self.state else { return };
+    fn send_due_ticker(&mut self, topic: Topic, elapsed: Elapsed, mut output: Output<'_>) {
+        let Topic::Ticker(kind) = topic else { return };
+        let State::Ticker { is_due, minute, sent } = self else { return };
         for boundary in elapsed.ends(SECOND_NS) {
             if !std::mem::take(is_due) && *minute == boundary.minute() {
                 continue;
             }
             *minute = boundary.minute();
-            let ticker = instrument.rolling(kind.window().length_ns(), boundary);
-            let top = Top::of(&instrument.depth);
+            let ticker = output.instrument.rolling(kind.window().length_ns(), boundary);
+            let top = Top::of(&output.instrument.depth);
             let mark = Some(TickerMark::of(kind, &ticker, &top));
             if *sent != mark {
                 *sent = mark;
-                let symbol = shown_symbol(instrument);
-                let dialect = publisher.dialect;
-                publisher.publish(&mut self.subscribers, |json| {
-                    json.object(|json| {
-                        payload::ticker(json, symbol, kind, &ticker, &top, boundary);
-                        (dialect.ticker_tail)(json, symbol);
-                    });
+                let symbol = shown_symbol(output.instrument);
+                let dialect = output.publisher.dialect;
+                output.send(|json| {
+                    payload::ticker(json, symbol, kind, &ticker, &top, boundary);
+                    (dialect.ticker_tail)(json, symbol);
                 });
             }
         }
     }
 
-    fn send_due_average_price(
-        &mut self,
-        elapsed: Elapsed,
-        instrument: &Instrument,
-        publisher: &mut Publisher,
-    ) {
-        let State::AveragePrice { is_due, minute, sent } = &mut self.state else { return };
+    fn send_due_average_price(&mut self, elapsed: Elapsed, mut output: Output<'_>) {
+        let State::AveragePrice { is_due, minute, sent } = self else { return };
         for boundary in elapsed.ends(SECOND_NS) {
             if !std::mem::take(is_due) && *minute == boundary.minute() {
                 continue;
             }
             *minute = boundary.minute();
-            let average = instrument.average_price(boundary);
+            let average = output.instrument.average_price(boundary);
             let mark = Some((average.price, average.close_stamp));
             if *sent != mark {
                 *sent = mark;
-                let symbol = instrument.symbol();
-                publisher.publish(&mut self.subscribers, |json| {
-                    json.object(|json| payload::average_price(json, symbol, &average, boundary));
-                });
+                let symbol = output.instrument.symbol();
+                output.send(|json| payload::average_price(json, symbol, &average, boundary));
             }
         }
     }
-}
 
-impl SymbolStream {
-    fn send_due_reference_price(
-        &mut self,
-        elapsed: Elapsed,
-        instrument: &Instrument,
-        publisher: &mut Publisher,
-    ) {
-        let State::ReferencePrice(sent) = &mut self.state else { return };
+    fn send_due_reference_price(&mut self, elapsed: Elapsed, mut output: Output<'_>) {
+        let State::ReferencePrice(sent) = self else { return };
+        let instrument = output.instrument;
         for boundary in elapsed.ends(SECOND_NS) {
             let price = instrument.reference.price(boundary);
             // Nothing is sent for an instrument that never had a reference price.
@@ -488,25 +413,17 @@ impl SymbolStream {
                 continue;
             }
             *sent = Some(price);
-            let symbol = instrument.symbol();
-            publisher.publish(&mut self.subscribers, |json| {
-                json.object(|json| payload::reference_price(json, symbol, price, boundary));
-            });
+            output
+                .send(|json| payload::reference_price(json, instrument.symbol(), price, boundary));
         }
     }
+}
 
-    fn send_due_auction(
-        &mut self,
-        elapsed: Elapsed,
-        instrument: &Instrument,
-        publisher: &mut Publisher,
-    ) {
-        let State::Auction { is_due } = &mut self.state else { return };
-        let Some(boundary) = elapsed.first(SECOND_NS) else { return };
-        let is_running = instrument.auction.is_some_and(|auction| auction.is_collecting);
-        if std::mem::take(is_due) && is_running {
-            self.auction_changed(boundary, instrument, publisher);
-        }
+fn end_aggregate(run: Option<AggregateTrade>, mut output: Output<'_>) {
+    if let Some(run) = run {
+        let write = output.publisher.dialect.aggregate_trade;
+        let symbol = shown_symbol(output.instrument);
+        output.send(|json| write(json, symbol, &run));
     }
 }
 

@@ -1,6 +1,7 @@
 //! Passes the changes of a feed and of our own books to the streams over all venues.
 
-use gateway_core::state::venues::Venues;
+use gateway_core::state::Views;
+use gateway_core::state::publishers::FeedPublisher;
 use marketdata::{FeedSource, Market};
 use protocol::Stamp;
 
@@ -9,21 +10,19 @@ use super::registry::Streams;
 use super::venue_stream::INTERVAL_NS;
 use crate::venues::VenueBooks;
 
-impl Streams {
-    pub fn wants_each_update(&self) -> bool {
+impl FeedPublisher for Streams {
+    fn wants_each_update(&self) -> bool {
         self.venue_streams.iter().any(|it| it.each_update().is_some())
     }
 
-    /// Called before the new records of a feed are applied.
-    pub fn feeds_began(&mut self, market: &Market, venues: &Venues) {
+    fn feeds_began(&mut self, views: &Views) {
         for stream in self.venue_streams.iter_mut().filter(|it| it.has_new_subscribers()) {
-            let own = self.publisher.dialect.find(&stream.symbol, market);
-            stream.send_current(own, venues, self.now, &mut self.publisher);
+            let own = self.publisher.dialect.find(&stream.symbol, &views.market);
+            stream.send_current(own, &views.venues, self.now, &mut self.publisher);
         }
     }
 
-    /// Called when a source of a feed has changed or is removed.
-    pub fn source_changed(&mut self, source: &FeedSource, is_live: bool) {
+    fn source_changed(&mut self, source: &FeedSource, is_live: bool) {
         if self.venue_streams.is_empty() {
             return;
         }
@@ -33,6 +32,14 @@ impl Streams {
         }
     }
 
+    fn feeds_settled(&mut self, now: Stamp, views: &Views) {
+        if !self.is_unused() {
+            self.advance_feeds(now, &views.market, views);
+        }
+    }
+}
+
+impl Streams {
     /// Sends what is due. Called when everything that a feed has published up to `now` is in the view.
     pub fn advance_feeds<'a>(
         &mut self,

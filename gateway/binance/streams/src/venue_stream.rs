@@ -149,7 +149,7 @@ impl VenueStream {
         let Some(depths) = self.each_update() else { return false };
         let Some(update) = self.cursor.next(source, is_live) else { return false };
         publisher.publish_as(self.kind_of(&update), &mut self.subscribers, |json| {
-            json.object(|json| venues::write_update(json, &update, &depths, self.details, now));
+            venues::write_update(json, &update, &depths, self.details, now);
         });
         true
     }
@@ -184,9 +184,7 @@ impl VenueStream {
             return;
         }
         self.has_sent_own = true;
-        publisher.publish(&mut self.subscribers, |json| {
-            json.object(|json| row.write_message(json, time))
-        });
+        publisher.publish(&mut self.subscribers, |json| row.write_message(json, time));
     }
 
     /// Sends the due messages for our own book, if a boundary was passed.
@@ -201,7 +199,7 @@ impl VenueStream {
         self.hides_own = view.venues.hides(own, &self.symbol);
         if self.hides_own && std::mem::take(&mut self.has_sent_own) {
             publisher.publish_as(MessageKind::Local, &mut self.subscribers, |json| {
-                json.object(|json| BookRow::hidden_own(own).write_message(json, boundary));
+                BookRow::hidden_own(own).write_message(json, boundary);
             });
         }
         match self.topic {
@@ -236,7 +234,7 @@ impl VenueStream {
             let update = self.cursor.next(source, view.venues.is_live()).unwrap_or_else(unchanged);
             let row = BookRow::of_update(&update, &depths).with_details(&update, self.details);
             publisher.publish_as(self.kind_of(&update), &mut self.subscribers, |json| {
-                json.object(|json| row.write_message(json, boundary));
+                row.write_message(json, boundary);
             });
         }
     }
@@ -249,11 +247,9 @@ impl VenueStream {
     ) {
         for mirror in all.iter().filter(|it| *it.symbol.as_str().to_lowercase() == *self.symbol) {
             publisher.publish_as(MessageKind::Local, &mut self.subscribers, |json| {
-                json.object(|json| {
-                    json.word_field("e", "mirror");
-                    json.time_field("E", now);
-                    write_fidelity(json, mirror);
-                });
+                json.word_field("e", "mirror");
+                json.time_field("E", now);
+                write_fidelity(json, mirror);
             });
         }
     }
@@ -275,7 +271,7 @@ impl VenueStream {
             return;
         }
         publisher.publish_as(MessageKind::Local, &mut self.subscribers, |json| {
-            json.object(|json| venues::consolidated(json, view, own, &self.symbol, boundary));
+            venues::consolidated(json, view, own, &self.symbol, boundary);
         });
     }
 }

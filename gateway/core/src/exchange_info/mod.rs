@@ -82,10 +82,8 @@ impl ImportReport {
         self.rejected.is_empty()
     }
 
-    fn counted(f: &mut fmt::Formatter<'_>, counts: &BTreeMap<String, usize>) -> fmt::Result {
-        let counted: Vec<String> =
-            counts.iter().map(|(name, symbols)| format!("{name} {symbols}")).collect();
-        f.write_str(&counted.join(", "))
+    fn counted(counts: &BTreeMap<String, usize>) -> String {
+        Vec::from_iter(counts.iter().map(|(name, symbols)| format!("{name} {symbols}"))).join(", ")
     }
 }
 
@@ -97,14 +95,11 @@ impl fmt::Display for ImportReport {
         let (imported, rejected) = (self.instruments.len(), self.rejected.len());
         writeln!(f, "{imported} instruments imported, {rejected} refused")?;
         if !self.not_enforced.is_empty() {
-            f.write_str("not enforced: ")?;
-            ImportReport::counted(f, &self.not_enforced)?;
-            f.write_str(" (kept, and shown in exchangeInfo)\n")?;
+            let counted = ImportReport::counted(&self.not_enforced);
+            writeln!(f, "not enforced: {counted} (kept, and shown in exchangeInfo)")?;
         }
         if !self.not_kept.is_empty() {
-            f.write_str("not kept: ")?;
-            ImportReport::counted(f, &self.not_kept)?;
-            f.write_str("\n")?;
+            writeln!(f, "not kept: {}", ImportReport::counted(&self.not_kept))?;
         }
         Ok(())
     }
@@ -117,27 +112,24 @@ pub fn import_bytes(file: &str, bytes: &[u8]) -> Result<ImportReport, ImportErro
         Err(error) => {
             let good = bytes.get(..error.valid_up_to()).unwrap_or_default();
             let position = line_and_column(&String::from_utf8_lossy(good), good.len());
-            return Err(rejection(file, Some(position), "not UTF-8", "JSON"));
+            let wrong =
+                JsonError { at: good.len(), what: "not UTF-8".into(), allowed: "JSON".into() };
+            return Err(rejection(file, position, wrong));
         }
     };
     import_text(file, text)
 }
 
-fn rejection(
-    file: &str,
-    position: Option<(usize, usize)>,
-    what: &str,
-    allowed: &str,
-) -> ImportError {
-    let (what, allowed) = (what.to_string(), allowed.to_string());
-    ImportError { file: file.to_string(), position, symbol: String::new(), what, allowed }
+fn rejection(file: &str, position: (usize, usize), wrong: JsonError) -> ImportError {
+    let JsonError { what, allowed, .. } = wrong;
+    let file = file.to_string();
+    ImportError { file, position: Some(position), symbol: String::new(), what, allowed }
 }
 
 fn import_text(file: &str, text: &str) -> Result<ImportReport, ImportError> {
     let mut lines = Lines::new(text);
-    let symbols = symbols_of(text).map_err(|wrong| {
-        rejection(file, Some(lines.position(wrong.at)), &wrong.what, &wrong.allowed)
-    })?;
+    let symbols =
+        symbols_of(text).map_err(|wrong| rejection(file, lines.position(wrong.at), wrong))?;
     let mut imported = ImportReport {
         file: file.to_string(),
         instruments: Vec::with_capacity(symbols.len()),
@@ -154,13 +146,10 @@ fn import_text(file: &str, text: &str) -> Result<ImportReport, ImportError> {
                 count(&mut imported.not_enforced, read.not_enforced);
                 count(&mut imported.not_kept, read.not_kept);
             }
-            Err(wrong) => imported.rejected.push(ImportError {
-                file: file.to_string(),
-                position: Some(lines.position(wrong.at)),
-                symbol: read.name,
-                what: wrong.what,
-                allowed: wrong.allowed,
-            }),
+            Err(wrong) => {
+                let error = rejection(file, lines.position(wrong.at), wrong);
+                imported.rejected.push(ImportError { symbol: read.name, ..error });
+            }
         }
     }
     Ok(imported)

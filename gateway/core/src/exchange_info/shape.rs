@@ -379,7 +379,7 @@ mod tests {
         let bits: Vec<u32> = FILTERS.iter().map(|shape| shape.bit).collect();
         assert_eq!(bits, filter::ALL.iter().map(|(bit, _)| *bit).collect::<Vec<_>>());
         for (at, field) in FILTERS.iter().flat_map(|shape| shape.fields).enumerate() {
-            let mut filters = Filters::NONE;
+            let mut filters = Filters::default();
             (field.set)(&mut filters, 1);
             let set = FILTERS.iter().flat_map(|shape| shape.fields);
             let places: Vec<usize> =

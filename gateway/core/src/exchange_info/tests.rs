@@ -146,7 +146,7 @@ fn kept_filters_that_are_no_list_of_json_are_left_out() {
     #[track_caller]
     fn check(kept: &str, shown: &str) {
         let mut definition = of(OLD).instruments[0];
-        definition.filters = Filters::NONE;
+        definition.filters = Filters::default();
         definition.other_filters = Bytes::new(kept.as_bytes()).unwrap();
         let back = to_json(&[definition]);
         assert_eq!(back[0]["filters"].to_string(), shown, "{kept}");

@@ -165,14 +165,7 @@ impl Latency {
     /// orders that can be traced.
     pub fn new(zero: Option<Instant>, node: NodeTimes, orders_max: usize) -> Latency {
         let aggregates = Aggregates { traces: Traces::new(orders_max), ..Aggregates::default() };
-        Latency {
-            zero,
-            node: Some(node),
-            samples: Mutex::default(),
-            is_peak: AtomicBool::new(false),
-            sampled: Notify::new(),
-            aggregates: Mutex::new(aggregates),
-        }
+        Latency { zero, node: Some(node), aggregates: Mutex::new(aggregates), ..Latency::default() }
     }
 
     #[inline]

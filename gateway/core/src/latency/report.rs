@@ -50,10 +50,8 @@ fn put_window(json: &mut Json, window: &Window, now: (Stamp, u64)) {
         for ((name, _), burst) in BURST_WINDOWS.into_iter().zip(&window.bursts) {
             json.object_field(name, |json| {
                 json.number_field("commands", burst.commands);
-                match burst.commands {
-                    0 => json.null_field("time"),
-                    _ => json.time_field("time", time_of(burst.at, now)),
-                }
+                let time = (burst.commands > 0).then(|| time_of(burst.at, now));
+                json.field_or_null("time", time, Json::time_field);
             });
         }
     });

@@ -1,6 +1,8 @@
 //! The cause of a rejection or of a silent stream, and the owner's next step.
 
 use methods::Method;
+use protocol::RejectReason;
+use user_input::spelling::typos_within;
 
 use super::flags::{StartFlags, corrected_name, written_correctly};
 use super::problems::Problem;
@@ -65,7 +67,8 @@ const OTHER_ROUTE: &str =
 
 /// A name with more typos than this is not taken for a known one.
 const TYPOS_MAX: usize = 2;
-pub const NOTIONAL_ADVICE: &str = "price times quantity must be within the symbol's notional filter in exchangeInfo: change the quantity";
+pub const NOTIONAL_ADVICE: &str =
+    "see the symbol's notional filter in exchangeInfo, and change the quantity";
 
 pub(super) struct Rejected<'a> {
     /// The verb and the path, or the method of the WebSocket API.
@@ -154,9 +157,11 @@ pub(super) fn of_rejection(request: &Rejected<'_>, error: &ApiError) -> Option<(
         -1022 if let Some(advice) = &error.advice => {
             Problem::new("key", "the bot's signature is wrong".to_owned(), &**advice)
         }
-        _ if let Some(advice) = &error.advice => {
-            Problem::new("rejection", rejection_text(name, error), &**advice)
-        }
+        _ if error.advice.is_some() => Problem::new(
+            "rejection",
+            rejection_text(name, error),
+            rejection_advice(error, request.params),
+        ),
         _ if error.status == 410
             || request.method == Some(Method::StartListenKey) && error.code == -1020 =>
         {
@@ -241,27 +246,35 @@ fn similar_route(verb: &str, path: &str) -> Option<String> {
     let is_futures = path.starts_with("/fapi/");
     let routes = Method::ALL.iter().flat_map(|method| method.routes());
     let routes = routes.filter(|route| route.path.starts_with("/fapi/") == is_futures);
-    let distance = |known: &str| if known.ends_with(path) { 0 } else { typos(path, known) };
-    let near = routes.filter(|route| distance(route.path) <= TYPOS_MAX);
-    let nearest = near.min_by_key(|route| (distance(route.path), route.verb != verb))?;
+    let typos = |known: &str| {
+        if known.ends_with(path) { Some(0) } else { typos_within(path, known, TYPOS_MAX) }
+    };
+    let near = routes.filter_map(|route| Some((typos(route.path)?, route)));
+    let (_, nearest) = near.min_by_key(|(typos, route)| (*typos, route.verb != verb))?;
     Some(format!("{} {}", nearest.verb, nearest.path))
 }
 
 fn similar_method(name: &str) -> Option<&'static str> {
     let names = Method::ALL.iter().filter_map(|method| method.name());
-    names.filter(|known| typos(name, known) <= TYPOS_MAX).min_by_key(|known| typos(name, known))
+    let near = names.filter_map(|known| Some((typos_within(name, known, TYPOS_MAX)?, known)));
+    near.min_by_key(|(typos, _)| *typos).map(|(_, known)| known)
 }
 
-fn typos(given: &str, known: &str) -> usize {
-    // This runs on an order thread, and the lengths rule out most names.
-    if given.len().abs_diff(known.len()) > TYPOS_MAX {
-        return usize::MAX;
-    }
-    strsim::osa_distance(&given.to_ascii_lowercase(), &known.to_ascii_lowercase())
-}
-
+/// The engine's reason, if it has rejected the request, and the next step, if one is known.
 fn rejection_advice(error: &ApiError, params: &str) -> String {
+    let reason = error.reason.map(|reason| reason.text_during(error.instrument_status));
+    match (reason, next_step(error, params)) {
+        (Some(reason), Some(step)) => format!("{reason}; {step}"),
+        (Some(reason), None) => reason.to_owned(),
+        (None, Some(step)) => step,
+        // The exchange may have ended when the list is read.
+        (None, None) => format!("check its parameters, which were last: {params}"),
+    }
+}
+
+fn next_step(error: &ApiError, params: &str) -> Option<String> {
     let advice = match error.code {
+        _ if let Some(advice) = &error.advice => &**advice,
         -2018 | -2019 => {
             "run `outcry deposit USDT.F=100000`, give a new account more with --funds, or raise the leverage"
         }
@@ -270,17 +283,17 @@ fn rejection_advice(error: &ApiError, params: &str) -> String {
             "round the price and the quantity to the symbol's filters in exchangeInfo, and keep their limits"
         }
         -1021 => {
-            return format!(
+            return Some(format!(
                 "the timestamp must be the time of GET /api/v3/time in milliseconds, and at most recvWindow old. The bot sent: {params}"
-            );
+            ));
         }
         -1102 if let Some(name) = &error.parameter => {
-            return format!(
+            return Some(format!(
                 "send the parameter {name}; over REST in the query or in a form, not as JSON. The exchange read: {params}"
-            );
+            ));
         }
         -1106 if let Some(name) = &error.parameter => {
-            return format!("leave out the parameter {name}");
+            return Some(format!("leave out the parameter {name}"));
         }
         -1115 => "timeInForce is one of GTC, IOC, FOK; futures also have GTX and GTD",
         -1116 => "type is one of LIMIT, MARKET and the other orderTypes in exchangeInfo",
@@ -290,22 +303,22 @@ fn rejection_advice(error: &ApiError, params: &str) -> String {
         -1100 if error.parameter.as_deref().is_some_and(is_decimal) => {
             "write numbers as plain decimals, without an exponent"
         }
-        -2011 => {
-            "this account has no open order with this symbol and id: follow an order's status before you cancel it"
+        -2011 => "check the symbol and the id, and follow an order's status before you cancel it",
+        -2013 => {
+            return Some(format!("this account has no order with this symbol and id: {params}"));
         }
-        -2013 => return format!("this account has no order with this symbol and id: {params}"),
-        -2021 => "the stop price is on the wrong side of the market",
-        -2022 => "there is no position to reduce",
+        _ if error.reason == Some(RejectReason::WouldTriggerImmediately) => {
+            "put the stop price on the other side of the market"
+        }
         -4061 => {
-            "positionSide must fit the account's position mode: --hedge-mode or POST /fapi/v1/positionSide/dual sets it"
+            "change positionSide, or set the mode with --hedge-mode or POST /fapi/v1/positionSide/dual"
         }
         -4120 => {
             "since 2025-12-09 Binance takes conditional orders at /fapi/v1/algoOrder: update the bot or its client library"
         }
-        // The exchange may have ended when the list is read.
-        _ => return format!("check its parameters, which were last: {params}"),
+        _ => return None,
     };
-    advice.to_owned()
+    Some(advice.to_owned())
 }
 
 fn is_decimal(parameter: &str) -> bool {

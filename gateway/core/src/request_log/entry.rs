@@ -7,7 +7,7 @@ use std::fmt;
 
 use crate::error::ApiError;
 use crate::json::Json;
-use crate::secret_filter::{HIDDEN, SECRETS};
+use crate::secret_filter::{HIDDEN, SECRET_LENGTH_MAX, SECRETS};
 
 /// Longer texts are cut, in characters.
 pub(super) const NAME_LENGTH_MAX: usize = 100;
@@ -15,8 +15,6 @@ const PARAMS_LENGTH_MAX: usize = 1_000;
 pub(super) const RESPONSE_LENGTH_MAX: usize = 2_000;
 /// A parameter whose name has one of these is not shown.
 const SECRET_WORDS: [&str; 5] = ["key", "secret", "signature", "token", "pass"];
-/// Secrets are hidden this far beyond a cut, in characters, so that no part of one is left before it.
-const SECRET_LENGTH_MAX: usize = 1_024;
 
 protocol::text_enum! {
     #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -24,7 +22,8 @@ protocol::text_enum! {
         Rest = "rest",
         Socket = "socket",
         Stream = "stream",
-        /// Not a request: what a fault rule has made of one.
+        Fix = "fix",
+        /// A request of any protocol whose response a fault rule has replaced.
         Fault = "fault",
     }
 }
@@ -101,6 +100,8 @@ pub(super) struct Entry {
     pub(super) response: RawText<RESPONSE_LENGTH_MAX>,
     /// It is a subscription to a stream that can never send.
     pub(super) is_silent: bool,
+    /// It is a FIX request that was rejected, with or without a code.
+    pub(super) is_rejected: bool,
 }
 
 impl Entry {
@@ -114,6 +115,7 @@ impl Entry {
             code: None,
             response: RawText::new(""),
             is_silent: false,
+            is_rejected: false,
         }
     }
 
@@ -141,6 +143,9 @@ impl Entry {
         json.text_field("response", &self.response.shown());
         if self.is_silent {
             json.flag_field("isSilent", true);
+        }
+        if self.is_rejected {
+            json.flag_field("isRejected", true);
         }
     }
 }

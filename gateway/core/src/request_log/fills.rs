@@ -11,6 +11,8 @@ use crate::state::Views;
 
 /// A bot that has asked before may take this long to ask again.
 const POLL_INTERVAL_MAX_NS: u64 = 5 * MINUTE_NS;
+/// Only the newest fills in each symbol are read, because older ones may be on the disk.
+const FILLS_MAX: usize = 4_000;
 
 /// What the bots of each account have done to learn of their fills.
 #[derive(Debug, Default)]
@@ -71,7 +73,7 @@ impl Learned {
         let mut times = Vec::new();
         for activity in views.market.all_instruments().filter_map(|market| account.on(market.id)) {
             let newer = activity.fills.iter().rev().take_while(|fill| fill.stamp > since);
-            times.extend(newer.filter(is_later).map(|fill| fill.stamp));
+            times.extend(newer.take(FILLS_MAX).filter(is_later).map(|fill| fill.stamp));
         }
         let waited_ns = views.stamp.0.saturating_sub(times.iter().min()?.0);
         if self.last_query.is_some() && waited_ns < POLL_INTERVAL_MAX_NS {

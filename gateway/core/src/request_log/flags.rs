@@ -1,6 +1,8 @@
 //! Advice that proposes `--symbols`, `--feed` or `--mirror`. It parses the client's text as these flags do, and
 //! proposes a flag only for a value that they accept.
 
+use std::collections::BTreeMap;
+
 use marketdata::names::{Pair, VENUE_NAMES};
 
 use crate::options::{Options, Time};
@@ -17,6 +19,7 @@ pub(super) struct StartFlags {
     pub(super) is_recorded: bool,
     generated_symbols: Vec<String>,
     pub(super) example_stock: Option<String>,
+    stock_symbols: BTreeMap<String, String>,
 }
 
 impl StartFlags {
@@ -25,12 +28,16 @@ impl StartFlags {
             is_recorded: options.time != Time::Machine,
             generated_symbols: options.generated_symbols.clone(),
             example_stock: options.example_stock.clone(),
+            stock_symbols: options.stock_symbols.clone(),
         }
     }
 
     pub(super) fn missing_symbol(&self, symbol: &str, is_futures: bool) -> String {
         if symbol.starts_with('[') {
             return "one of these is missing: compare them with exchangeInfo".to_owned();
+        }
+        if let Some(listed) = self.stock_symbols.get(&symbol.to_uppercase()) {
+            return format!("write the symbol as {listed}");
         }
         if let Some(stock) = &self.example_stock {
             return other_stock(symbol, stock);

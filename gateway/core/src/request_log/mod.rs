@@ -52,6 +52,23 @@ pub struct Received<'a> {
     pub session: Option<ApiKey>,
     /// Set by the fast path for orders. Of the parameters it then passes only those that may be a problem.
     pub unparsed: Option<Unparsed<'a>>,
+    /// A fault rule keeps the response from the client, and adds the entry itself.
+    pub is_faulted: bool,
+}
+
+/// A request of FIX, or one that a fault rule has answered, with what its client got. It counts for no problem.
+pub struct FinishedRequest<'a> {
+    pub via: Via,
+    pub name: &'a str,
+    pub account: Option<&'a str>,
+    /// They are [`joined`].
+    pub params: &'a str,
+    /// The status that the client got; 0 if it got none.
+    pub status: u16,
+    pub code: Option<i32>,
+    /// For FIX, where not each rejection has a code.
+    pub is_rejected: bool,
+    pub response: &'a str,
 }
 
 /// A request that waits for its response.
@@ -59,6 +76,7 @@ pub struct Received<'a> {
 pub struct LoggedRequest {
     log: Arc<RequestLog>,
     entry: Entry,
+    is_faulted: bool,
     is_futures: bool,
     method: Option<Method>,
     account: Option<AccountId>,
@@ -146,6 +164,7 @@ impl RequestLog {
                 },
                 ..Entry::new(received.via, received.name)
             },
+            is_faulted: received.is_faulted,
             is_futures: received.is_futures,
             method: received.method,
             account: account.map(|account| account.id),
@@ -211,12 +230,16 @@ impl RequestLog {
         self.state.lock().knowledge.listen(account);
     }
 
-    /// Adds what a client got in place of a response.
-    pub fn add_fault(&self, request: &str, account: Option<&str>, effect: String) {
-        let account = account.map(str::to_owned);
-        let entry =
-            Entry { account, response: RawText::new(&effect), ..Entry::new(Via::Fault, request) };
-        self.state.lock().add(entry);
+    pub fn add_finished(&self, request: &FinishedRequest<'_>) {
+        self.state.lock().add(Entry {
+            account: request.account.map(str::to_owned),
+            params: RawParams::Joined(RawText::new(request.params)),
+            status: request.status,
+            code: request.code,
+            response: RawText::new(request.response),
+            is_rejected: request.is_rejected,
+            ..Entry::new(request.via, request.name)
+        });
     }
 
     /// Writes the entries after this number, and how many of them are no longer kept.
@@ -309,7 +332,9 @@ impl LoggedRequest {
                 }
             }
         }
-        state.add(self.entry);
+        if !self.is_faulted {
+            state.add(self.entry);
+        }
     }
 }
 

@@ -1,6 +1,6 @@
 //! Finds the orders of a bot that Binance would reject as too small. The default minimum here is 5 for every contract.
 
-use accounts::Order;
+use accounts::{Order, Page};
 use protocol::{AccountId, Amount, SCALE, Stamp, notional};
 
 use super::problems::Problem;
@@ -16,9 +16,8 @@ pub(super) fn of(account: AccountId, since: Stamp, views: &Views) -> impl Iterat
     views.market.all_instruments().filter_map(move |market| {
         let name = market.definition.symbol.as_str();
         let (symbol, minimum) = MINIMUMS.into_iter().find(|(symbol, _)| name == *symbol)?;
-        let ids = views.accounts.account(account)?.on(market.id)?.orders().rev().take(ORDERS_MAX);
-        let orders = ids.filter_map(|id| views.accounts.find(account, market.id, id));
-        let orders = orders.take_while(|order| order.created >= since);
+        let page = Page { start: since, ..Page::newest(ORDERS_MAX) };
+        let orders = views.accounts.orders_in(account, market.id, &page).into_iter();
         let count = orders.filter(|order| is_below(order, minimum)).count() as u64;
         (count > 0).then(|| Problem { count, ..problem(symbol, minimum) })
     })

@@ -1,5 +1,6 @@
 //! Finds the orders of a paper trader in symbols that follow no real market.
 
+use accounts::Page;
 use marketdata::Instrument;
 use marketdata::mirror::Fidelity;
 use protocol::{AccountId, Stamp};
@@ -18,9 +19,8 @@ pub(super) fn of(account: AccountId, since: Stamp, views: &Views) -> Vec<Problem
         mirrors.iter().all(|mirror| mirror.symbol != market.definition.symbol)
     };
     let problems = views.market.all_instruments().filter(is_unmirrored).filter_map(|market| {
-        let ids = views.accounts.account(account)?.on(market.id)?.orders().rev().take(ORDERS_MAX);
-        let orders = ids.filter_map(|id| views.accounts.find(account, market.id, id));
-        let count = orders.take_while(|order| order.created >= since).count() as u64;
+        let page = Page { start: since, ..Page::newest(ORDERS_MAX) };
+        let count = views.accounts.orders_in(account, market.id, &page).len() as u64;
         let prices = if market.has_generated_prices() {
             "are generated"
         } else {
@@ -30,10 +30,11 @@ pub(super) fn of(account: AccountId, since: Stamp, views: &Views) -> Vec<Problem
             "the bot has ordered {}, which is not mirrored: its prices {prices}",
             market.symbol()
         );
-        (count > 0).then(|| Problem {
-            count,
-            ..Problem::new("source", text, advice(market, first.venue(), &mirrors))
-        })
+        let advice = format!(
+            "{} and name a new folder with --data",
+            advice(market, first.venue(), &mirrors)
+        );
+        (count > 0).then(|| Problem { count, ..Problem::new("source", text, advice) })
     });
     problems.collect()
 }

@@ -7,13 +7,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use accounts::{Account, Accounts, Order};
 use marketdata::Instrument;
 use protocol::command::{
-    DefineAccount, LISTED_ORDERS_MAX, ListedOrder, NewOrderList, NewOrderWithDetails,
-    NewOrderWithTerms, OrderRequest, OrderTerms, RestoreOrder, SetIdempotencyWindow,
-    SetInstrumentStatus, Transfer, TransferId, account_permission,
+    LISTED_ORDERS_MAX, ListedOrder, NewOrderList, NewOrderWithDetails, NewOrderWithTerms,
+    OrderRequest, OrderTerms, RestoreOrder, SetIdempotencyWindow, SetInstrumentStatus, Transfer,
+    TransferId, account_permission,
 };
 use protocol::futures::{ContractOrderWithOptions, NewContractOrder};
 use protocol::instrument::Symbol;
-use protocol::rules::RULES_STOCK_OPERATIONS;
 use protocol::{
     AccountId, Amount, AssetId, Command, Envelope, InstrumentStatus, OrderKind, OrderListId,
     OrderListKind, Quantity, QuantityUnit, Stamp, TimeInForce, TransferDirection,
@@ -21,7 +20,7 @@ use protocol::{
 
 use super::Views;
 use super::futures_checkpoint::{self, FuturesCheckpoint, local_accounts};
-use super::loans_checkpoint::{LoansCheckpoint, is_buy_in, remove_loans};
+use super::loans_checkpoint::{LoansCheckpoint, is_buy_in, permit, remove_loans};
 
 /// The maximum number of checkpoints.
 pub const CHECKPOINTS_MAX: usize = 64;
@@ -153,24 +152,11 @@ impl Checkpoint {
 /// Returns the commands that open every market, so that orders can be placed.
 fn openings(views: &Views) -> impl Iterator<Item = Command> {
     let closed = statuses(views).into_iter().filter(|it| it.1 != InstrumentStatus::Trading);
-    // Under older rules, a halted stock reopens with an auction, which a second command ends.
-    let halted = views.market.all_instruments().filter(|instrument| {
-        views.controls.rules_version < RULES_STOCK_OPERATIONS
-            && instrument.day.is_some_and(|day| day.needs_auction)
-            && !is_suspended(views, instrument)
-    });
-    let symbols =
-        closed.map(|(symbol, _)| symbol).chain(halted.map(|stock| stock.definition.symbol));
-    symbols.map(|symbol| set_status(symbol, InstrumentStatus::Trading))
+    closed.map(|(symbol, _)| set_status(symbol, InstrumentStatus::Trading))
 }
 
 fn set_window(window_s: u32) -> Command {
     SetIdempotencyWindow { envelope: Envelope::INTERNAL, window_s }.into()
-}
-
-fn permit(account: &Account, permissions: u8) -> Command {
-    let Account { name, trade_group, .. } = *account;
-    DefineAccount { envelope: Envelope::INTERNAL, name, trade_group, permissions }.into()
 }
 
 fn set_status(symbol: Symbol, status: InstrumentStatus) -> Command {

@@ -11,6 +11,8 @@ pub enum Failure {
     Standby,
     /// Another site has taken over; nothing was sent.
     Fenced,
+    /// The cluster's rules lack this command until all nodes are upgraded; nothing was sent.
+    NotUpgraded,
     /// The command was sent, and its outcome is unknown.
     Unknown,
 }

@@ -45,20 +45,15 @@ impl FuturesCheckpoint {
         balances: &BTreeMap<(AccountId, AssetId), Amount>,
     ) -> Vec<Command> {
         let mut by_wallet = BTreeMap::<_, Vec<RestorePosition>>::new();
-        for (id @ (account, instrument, position_side), now) in all_positions(views) {
+        for (id @ (account, instrument, _), now) in all_positions(views) {
             let position = self.positions.get(&id).copied().unwrap_or_default();
             if let Some((_, contract)) =
                 views.market.contract(instrument).filter(|_| position != now)
             {
-                let restore = RestorePosition {
-                    envelope: ENVELOPE,
-                    account,
-                    instrument,
-                    position_side,
-                    position,
-                    debt: Amount::ZERO,
-                };
-                by_wallet.entry((account, contract.wallet)).or_default().push(restore);
+                by_wallet
+                    .entry((account, contract.wallet))
+                    .or_default()
+                    .push(restore(id, position));
             }
         }
         for (wallet, steps) in &mut by_wallet {
@@ -120,19 +115,16 @@ impl FuturesCheckpoint {
 
 /// Returns the commands that remove all positions of users.
 pub(super) fn remove_positions(views: &Views) -> Vec<Command> {
-    let remove = |((account, instrument, position_side), Position { realised_total, .. })| {
-        let position = Position { realised_total, ..Position::default() };
-        RestorePosition {
-            envelope: ENVELOPE,
-            account,
-            instrument,
-            position_side,
-            position,
-            debt: Amount::ZERO,
-        }
-        .into()
+    let remove = |(id, Position { realised_total, .. })| {
+        restore(id, Position { realised_total, ..Position::default() }).into()
     };
     all_positions(views).filter(|it| !it.1.is_flat()).map(remove).collect()
+}
+
+fn restore(id: PositionId, position: Position) -> RestorePosition {
+    let (account, instrument, position_side) = id;
+    let debt = Amount::ZERO;
+    RestorePosition { envelope: ENVELOPE, account, instrument, position_side, position, debt }
 }
 
 /// The accounts that a checkpoint restores: all but those of mirrors and of insurance.

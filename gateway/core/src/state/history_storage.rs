@@ -76,6 +76,7 @@ impl HistoryStorage {
     ) {
         self.events += events;
         if self.events >= self.next_write {
+            accounts.limit_all_fills();
             let mut lists = all_lists(market, accounts);
             // The writes do not depend on how events are batched, so `bench order` counts the same ones in each run.
             self.next_write += EVENTS_MIN.max(EVENTS_PER_LIST * lists.len());

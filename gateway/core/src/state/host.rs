@@ -5,6 +5,7 @@ use std::sync::atomic::AtomicU64;
 use std::time::{Duration, Instant};
 
 use marketdata::mirror::{ClockCallback, ClockRequest, ClockState, Fidelity, InlineReader};
+use marketdata::steering::Steering;
 use protocol::command::AccountName;
 use protocol::epoch::Epochs;
 use protocol::instrument::AssetName;
@@ -29,6 +30,8 @@ pub struct Host {
     pub site: Option<Box<dyn SiteControl>>,
     /// `None` if this process mirrors no market, live or recorded.
     pub mirrors: Option<Box<dyn MirrorControl>>,
+    /// `None` if this process reads no generated venue.
+    pub steering: Option<&'static Steering>,
     /// `None` if no events are published to other machines.
     pub fanout: Option<Box<dyn FanoutStatus>>,
     /// `None` if the ITCH feed is off.
@@ -49,6 +52,7 @@ impl Host {
             cluster: None,
             site: None,
             mirrors: None,
+            steering: None,
             fanout: None,
             itch: None,
             tokens: TokenGuard::default(),
@@ -116,6 +120,9 @@ pub trait EventStore: Send + Sync {
     ///
     /// Errors: the order is not found, or the log cannot be read.
     fn explain(&self, order: &str, until: Option<Sequence>) -> Result<String, ExplainError>;
+
+    /// The same as `outcry explain` prints it.
+    fn explain_as_text(&self, order: &str) -> Result<String, ExplainError>;
 
     /// Returns an account's profit and loss as JSON. This reads the log, too.
     ///
@@ -276,6 +283,10 @@ impl NodeStatus for NotStarted {
 impl EventStore for NotStarted {
     fn explain(&self, _: &str, _: Option<Sequence>) -> Result<String, ExplainError> {
         Err(ExplainError::Unreadable("the exchange is starting".to_owned()))
+    }
+
+    fn explain_as_text(&self, order: &str) -> Result<String, ExplainError> {
+        self.explain(order, None)
     }
 
     fn performance(&self, _: PerformanceQuery) -> Result<String, (u16, String)> {

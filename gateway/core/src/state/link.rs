@@ -138,6 +138,11 @@ pub trait HistoryStore {
     /// Waits, with a timeout, until the store has the rows of all commands up to this point.
     fn wait_for(&mut self, moment: HistoryPoint) -> Result<(), HistoryError>;
 
+    /// Returns the point that the store has reached, if that is known.
+    fn written(&mut self) -> Result<Option<HistoryPoint>, HistoryError> {
+        Ok(None)
+    }
+
     /// Returns an account's orders on an instrument. The page's times refer to when they were placed.
     fn orders(&mut self, of: &Owner, page: &Page) -> Result<Vec<Order>, HistoryError>;
 

@@ -63,11 +63,8 @@ impl LoansCheckpoint {
         for account in borrowers.iter().filter_map(|name| views.accounts.by_name(name.as_str())) {
             // It has lost the permission since, and can owe nothing without it.
             if !account.may(account_permission::SHORT_SALES) {
-                let Account { name, trade_group, .. } = *account;
-                let permissions = account.permissions | account_permission::SHORT_SALES;
-                commands.push(
-                    DefineAccount { envelope: ENVELOPE, name, trade_group, permissions }.into(),
-                );
+                commands
+                    .push(permit(account, account.permissions | account_permission::SHORT_SALES));
             }
         }
         commands.extend(self.loans.iter().cloned().map(Command::from));
@@ -108,4 +105,9 @@ fn recalls(views: &Views, account: &Account) -> Vec<RecallShares> {
         Some(RecallShares { envelope: ENVELOPE, symbol, account: account.name, quantity })
     };
     short_sales.debts_of(account.id).filter_map(recall).collect()
+}
+
+pub(super) fn permit(account: &Account, permissions: u8) -> Command {
+    let Account { name, trade_group, .. } = *account;
+    DefineAccount { envelope: ENVELOPE, name, trade_group, permissions }.into()
 }

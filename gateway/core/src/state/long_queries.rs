@@ -68,8 +68,8 @@ pub struct UnfinishedQuery {
 pub struct LongQueries {
     /// By [`LongWork`].
     kinds: [Arc<Semaphore>; 3],
-    /// Each query that runs or waits has a reference to its group's semaphore.
-    groups: Mutex<Vec<(QueryGroup, Arc<Semaphore>)>>,
+    /// Each query that runs or waits has a reference to its group's semaphore for its kind of work.
+    groups: Mutex<Vec<(QueryGroup, LongWork, Arc<Semaphore>)>>,
     unfinished: Arc<()>,
     is_timed_out: AtomicBool,
 }
@@ -99,14 +99,14 @@ impl LongQueries {
 
     /// Returns a permit if one is free, and no other query waits for it.
     pub fn try_permit(&self, group: QueryGroup, work: LongWork) -> Option<QueryPermit> {
-        let of_group = self.semaphore_of(group).try_acquire_owned().ok()?;
+        let of_group = self.semaphore_of(group, work).try_acquire_owned().ok()?;
         let of_kind = Arc::clone(&self.kinds[work as usize]).try_acquire_owned().ok()?;
         Some(QueryPermit { _of_kind: of_kind, _of_group: of_group })
     }
 
     /// Waits for a permit. Fails if too many queries of the group wait.
     pub async fn permit(&self, group: QueryGroup, work: LongWork) -> Result<QueryPermit, ApiError> {
-        let of_group = self.semaphore_of(group);
+        let of_group = self.semaphore_of(group, work);
         if Arc::strong_count(&of_group) > GROUP_QUERIES_MAX + 1 {
             return Err(ApiError::busy());
         }
@@ -116,14 +116,15 @@ impl LongQueries {
         Ok(QueryPermit { _of_kind: of_kind, _of_group: of_group })
     }
 
-    fn semaphore_of(&self, group: QueryGroup) -> Arc<Semaphore> {
+    fn semaphore_of(&self, group: QueryGroup, work: LongWork) -> Arc<Semaphore> {
         let mut groups = self.groups.lock();
-        groups.retain(|(_, semaphore)| Arc::strong_count(semaphore) > 1);
-        if let Some((_, semaphore)) = groups.iter().find(|(known, _)| *known == group) {
+        groups.retain(|(.., semaphore)| Arc::strong_count(semaphore) > 1);
+        let known = groups.iter().find(|(known, kind, _)| *known == group && *kind == work);
+        if let Some((.., semaphore)) = known {
             return Arc::clone(semaphore);
         }
         let semaphore = Arc::new(Semaphore::new(1));
-        groups.push((group, Arc::clone(&semaphore)));
+        groups.push((group, work, Arc::clone(&semaphore)));
         semaphore
     }
 
@@ -175,6 +176,7 @@ mod tests {
         assert!(running.iter().all(Option::is_some));
         assert!(queries.try_permit(group(3), LongWork::Generation).is_none());
         assert!(queries.try_permit(group(3), LongWork::List).is_some());
+        assert!(queries.try_permit(group(1), LongWork::List).is_some());
         drop(running);
         assert!(queries.try_permit(group(1), LongWork::Generation).is_some());
     }

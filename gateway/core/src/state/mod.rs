@@ -36,6 +36,7 @@ pub mod publishers;
 mod reads;
 pub mod rejections;
 pub mod request_ids;
+pub mod response_cache;
 mod shared;
 pub mod signature;
 pub mod stale;

@@ -6,7 +6,6 @@ use std::time::{Duration, Instant};
 use parking_lot::Mutex;
 use protocol::command::{AcknowledgeKeys, MassCancel, SetRules};
 use protocol::event::CommandBegan;
-use protocol::rules::{RULES_OPERATIONS, RULES_TRADING_DAYS};
 use protocol::{AccountId, ApiKey, Command, Event, OrderId, Origin, Record, RejectReason, Stamp};
 use status::SiteRole;
 use tracing::warn;
@@ -178,10 +177,14 @@ impl OrderCore {
                 self.link.send(&mut prices).map_err(|RingFull| Failure::Busy)?;
             }
         }
+        let is_cluster = host.cluster.is_some();
+        // The engine would reject it too, but a node that is not upgraded yet could not read it.
+        if is_cluster && command.first_rules() > rules_version {
+            return Err(Failure::NotUpgraded);
+        }
         // This thread may lag behind another node, so the engine rejects commands that were checked against old
         // keys. The lock keeps other threads' acknowledgments from coming between this one and its command.
-        let acknowledges = host.cluster.is_some() && rules_version >= RULES_OPERATIONS;
-        let mut acknowledged = acknowledges.then(|| shared.keys_acknowledged.lock());
+        let mut acknowledged = is_cluster.then(|| shared.keys_acknowledged.lock());
         if let Some(acknowledged) = acknowledged.as_deref_mut().filter(|it| **it != sequence) {
             let keys = AcknowledgeKeys { envelope: NO_REQUEST, sequence };
             self.link.send(&mut keys.into()).map_err(|RingFull| Failure::Busy)?;
@@ -315,9 +318,7 @@ impl OrderCore {
         if !is_primary || self.state.shared.is_stopping() {
             return;
         }
-        if let Some(cancels) = &mut self.cluster_cancels
-            && self.state.rules_version >= RULES_TRADING_DAYS
-        {
+        if let Some(cancels) = &mut self.cluster_cancels {
             for account in accounts {
                 cancels.add(account, self.state.now());
             }
@@ -330,11 +331,9 @@ impl OrderCore {
 
     /// Whether this node has just hung or been cut off, so that a cancel on disconnect spares the orders of that time.
     pub fn has_just_stalled(&self) -> bool {
-        self.state.rules_version >= RULES_TRADING_DAYS
-            && self
-                .cluster_cancels
-                .as_ref()
-                .is_some_and(|cancels| cancels.late.is_recovering(Instant::now()))
+        self.cluster_cancels
+            .as_ref()
+            .is_some_and(|cancels| cancels.late.is_recovering(Instant::now()))
     }
 
     /// Once a second, fails the requests that have timed out, with "outcome unknown". Without a leader it

@@ -126,6 +126,11 @@ impl PendingRequests {
         Some(entry)
     }
 
+    /// Whether a request that was sent before this moment still waits.
+    pub fn has_older_than(&self, moment: Instant) -> bool {
+        self.entries.iter().flatten().any(|entry| entry.since <= moment)
+    }
+
     /// Removes and returns the requests that have waited for this long.
     pub fn take_expired(&mut self, after: Duration) -> Vec<PendingEntry> {
         let late = Vec::from_iter(

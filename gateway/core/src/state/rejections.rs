@@ -1,6 +1,7 @@
 //! Recently rejected requests, by account, for debugging a client. They are kept only in memory, so a restart
 //! clears them.
 
+use std::borrow::Cow;
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 
@@ -9,8 +10,10 @@ use protocol::command::{ClientOrderId, LISTED_ORDERS_MAX, ListedOrder, OrderRequ
 use protocol::futures::NewAlgoOrder;
 use protocol::{
     AccountId, Command, InstrumentId, OrderId, OrderKind, Price, Quantity, QuantityUnit,
-    RejectReason, Side, Stamp,
+    RejectReason, Side, Stamp, TimeInForce,
 };
+
+use crate::secret_filter::SECRETS;
 
 /// The number that are kept per account, and in the list of all accounts.
 pub const KEPT_MAX: usize = 200;
@@ -40,12 +43,16 @@ pub struct Rejection {
     pub account: AccountId,
     /// The method's name in the WebSocket API.
     pub method: &'static str,
+    /// A contract has the same name in its API as a spot symbol.
+    pub is_futures: bool,
     /// The parameters that identify the order.
     pub params: Vec<(&'static str, String)>,
     pub code: i32,
     pub text: String,
     /// The engine's reason, if the engine rejected it.
     pub check: Option<RejectReason>,
+    /// That reason's text for people.
+    pub check_text: Option<&'static str>,
 }
 
 impl Rejection {
@@ -92,7 +99,11 @@ impl Rejections {
 
     fn count_order(&mut self, rejection: &Rejection) {
         let counts = self.orders.entry(rejection.account).or_default();
-        let reason = (Some(rejection.code), rejection.text.as_str());
+        // A text that is counted already has passed the filter.
+        let is_counted = counts.iter().any(|count| count.text == rejection.text);
+        let text =
+            if is_counted { Cow::from(&rejection.text) } else { SECRETS.hide(&rejection.text) };
+        let reason = (Some(rejection.code), &*text);
         let found = counts.iter().position(|it| (it.code, it.text.as_str()) == reason);
         let at = found.unwrap_or(counts.len().min(REASONS_MAX));
         match counts.get_mut(at) {
@@ -150,6 +161,7 @@ pub struct RequestSummary {
 struct OrderDetails {
     side: Side,
     kind: OrderKind,
+    time_in_force: TimeInForce,
     quantity_unit: QuantityUnit,
     quantity: Quantity,
     price: Price,
@@ -166,6 +178,7 @@ impl OrderDetails {
         OrderDetails {
             side,
             kind,
+            time_in_force: request.time_in_force,
             quantity_unit,
             quantity,
             price,
@@ -278,6 +291,9 @@ impl RequestSummary {
         if let Some(it) = self.details {
             add("side", it.side.as_str().to_owned());
             add("type", it.kind.as_str().to_owned());
+            if it.time_in_force.needs_trading_days() {
+                add("timeInForce", it.time_in_force.as_str().to_owned());
+            }
             let is_by_quote = it.quantity_unit == QuantityUnit::Quote;
             add(if is_by_quote { "quoteOrderQty" } else { "quantity" }, it.quantity.to_string());
             for (name, price) in [("price", it.price), ("stopPrice", it.stop_price)] {
@@ -321,10 +337,12 @@ mod tests {
             stamp: Stamp(0),
             account: AccountId(account),
             method: "order.place",
+            is_futures: false,
             params: Vec::new(),
             code: -2010,
             text: String::new(),
             check: None,
+            check_text: None,
         }
     }
 

@@ -26,6 +26,8 @@ pub struct RequestFaults {
     pub clock_ns: i64,
     /// The copy in [`StaleViews`] from which a query reads.
     pub stale: Option<u64>,
+    /// The client will not get the response, so the request log lists the fault in its place.
+    pub replaces_response: bool,
 }
 
 /// Copies of the accounts and the market that get each event late.

@@ -8,6 +8,7 @@ use marketdata::CandleState;
 use marketdata::orders::OrderBooks;
 use parking_lot::Mutex;
 use protocol::{FeedEvent, InstrumentId, Sequence, Stamp};
+use tokio::sync::Notify;
 use tracing::{error, info};
 
 use super::apis::{Apis, ClientApi, publish_event};
@@ -18,6 +19,7 @@ use super::link::{
 };
 use super::price_readers::PriceReaders;
 use super::publishers::{FeedPublisher, LatencyPublisher, MarketDataPublisher, Publishers};
+use super::response_cache::ResponseCache;
 use super::shared::SharedState;
 use super::stale::StaleViews;
 use super::sweep::Sweep;
@@ -42,6 +44,10 @@ pub struct ViewCore {
     pub apis: Apis,
     pub market_data_publishers: Publishers<dyn MarketDataPublisher>,
     pub price_readers: PriceReaders,
+    /// The queries that wait until generated prices are current, and the signal for the task that plays them.
+    pub awaiting_prices: Vec<Job<ViewCore>>,
+    pub prices_awaited: Arc<Notify>,
+    pub responses: ResponseCache,
     pub feed_publishers: Publishers<dyn FeedPublisher>,
     pub latency_publishers: Publishers<dyn LatencyPublisher>,
     /// The copies of the views for fault rules.
@@ -94,6 +100,9 @@ impl ViewCore {
             stale_views: apis.register(StaleViews::default(), &views),
             market_data_publishers: Publishers::default(),
             price_readers: PriceReaders::default(),
+            awaiting_prices: Vec::new(),
+            prices_awaited: Arc::default(),
+            responses: ResponseCache::default(),
             feed_publishers: Publishers::default(),
             latency_publishers: Publishers::default(),
             checkpoints: BTreeMap::new(),
@@ -299,7 +308,8 @@ impl ViewCore {
             return;
         }
         history_files::begin_round();
-        self.views.venues.history.sample_stocks(&self.views.market, now);
+        self.responses.advance(self.position);
+        self.views.venues.history.sample_own(&self.views.market, now);
         self.retry_candle_queries();
         self.log_wrong_order_books();
         if self.market_data_publishers.each().any(|mut publisher| publisher.uses_order_books()) {
@@ -314,12 +324,20 @@ impl ViewCore {
         }
     }
 
+    /// Runs a job when the generated prices that are [read](PriceReaders) have been played, or cannot be.
+    pub fn with_played_prices(&mut self, job: Job<ViewCore>) {
+        self.awaiting_prices.push(job);
+        self.prices_awaited.notify_one();
+    }
+
     /// Replaces the history of a mirrored symbol.
     pub fn set_past(&mut self, symbol: &str, state: CandleState) {
         if let Some(past) = &state.past {
             self.stale_views.lock().set_past(symbol, past);
         }
         self.views.set_past(symbol, state);
+        // This is the only change of the market that is no event.
+        self.responses.suspend(self.position);
         self.retry_candle_queries();
     }
 

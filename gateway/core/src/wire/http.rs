@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use axum::body::{Body, HttpBody};
 use axum::http::header::{CONTENT_TYPE, RETRY_AFTER};
 use axum::http::{HeaderName, HeaderValue, StatusCode};
-use axum::response::Response;
+use axum::response::{IntoResponse, Response};
 use futures_util::StreamExt;
 use protocol::hex;
 use tokio::time::timeout;
@@ -23,17 +23,11 @@ pub async fn read_full_body(
     bytes_max: usize,
     body: Body,
 ) -> Result<Vec<u8>, ApiError> {
-    let rejection = |status, text| Err(ApiError::new(-1100, text).with_status(status));
-    let reading = read_body(body, bytes_max);
-    match timeout(fairness.receive_timeout(), reading).await {
-        Ok(BodyRead::Complete(body)) => {
-            fairness.on_parsed(body.len());
-            Ok(body)
-        }
-        Ok(BodyRead::TooLarge) => rejection(413, "The request is too large."),
-        Ok(BodyRead::Broken) => rejection(400, "The body of the request cannot be read."),
-        Err(_) => rejection(408, "The body of the request did not arrive in time."),
-    }
+    let reading = timeout(fairness.receive_timeout(), read_body(body, bytes_max));
+    let too_late = |_| wrong_body(408, "The body of the request did not arrive in time.");
+    let body = reading.await.map_err(too_late)??;
+    fairness.on_parsed(body.len());
+    Ok(body)
 }
 
 /// Percent-decodes a name or value; `+` is a space.
@@ -66,22 +60,21 @@ pub fn percent_decode(text: &str, plus: u8) -> Option<Cow<'_, str>> {
     String::from_utf8(bytes).map(Cow::Owned).ok()
 }
 
-/// The outcome of reading a body.
-enum BodyRead {
-    Complete(Vec<u8>),
-    TooLarge,
-    /// It ended early, or does not match its headers.
-    Broken,
+fn wrong_body(status: u16, text: &'static str) -> ApiError {
+    ApiError::new(-1100, text).with_status(status)
 }
 
-async fn read_body(body: Body, bytes_max: usize) -> BodyRead {
+async fn read_body(body: Body, bytes_max: usize) -> Result<Vec<u8>, ApiError> {
+    let too_large = || wrong_body(413, "The request is too large.");
     let passed_max = bytes_max.saturating_add(DISCARDED_BYTES_MAX);
     if body.size_hint().lower() > passed_max as u64 {
-        return BodyRead::TooLarge;
+        return Err(too_large());
     }
     let (mut pieces, mut buffer, mut received) = (body.into_data_stream(), Vec::new(), 0);
     while let Some(piece) = pieces.next().await {
-        let Ok(piece) = piece else { return BodyRead::Broken };
+        // It ended early, or does not match its headers.
+        let piece =
+            piece.map_err(|_| wrong_body(400, "The body of the request cannot be read."))?;
         received += piece.len();
         match received <= bytes_max {
             true => buffer.extend_from_slice(&piece),
@@ -90,7 +83,13 @@ async fn read_body(body: Body, bytes_max: usize) -> BodyRead {
             false => break,
         }
     }
-    if received <= bytes_max { BodyRead::Complete(buffer) } else { BodyRead::TooLarge }
+    if received <= bytes_max { Ok(buffer) } else { Err(too_large()) }
+}
+
+impl IntoResponse for ApiError {
+    fn into_response(self) -> Response {
+        error_response(StatusCode::from_u16(self.status).unwrap_or(StatusCode::BAD_REQUEST), &self)
+    }
 }
 
 /// Returns the REST response for an error.
@@ -116,13 +115,6 @@ pub fn json(status: StatusCode, body: String) -> Response {
     let mut response = Response::new(Body::from(body));
     *response.status_mut() = status;
     response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(JSON));
-    response
-}
-
-/// A response without a body.
-pub fn empty(status: StatusCode) -> Response {
-    let mut response = Response::new(Body::empty());
-    *response.status_mut() = status;
     response
 }
 

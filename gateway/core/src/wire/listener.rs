@@ -9,7 +9,7 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::os::fd::{AsFd, AsRawFd};
 use std::pin::Pin;
 use std::sync::Arc;
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use axum::serve::Listener;
@@ -18,9 +18,11 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, Sleep, sleep_until, timeout};
+use tracing::info;
 
 use super::threads::{Placement, Threads};
 use super::transport::TcpTransport;
+use super::write_stall::{WRITE_STALL_MAX, WriteStall};
 use crate::options::Options;
 use crate::state::limits::PeerId;
 use crate::wire::encryption::{self};
@@ -40,8 +42,6 @@ pub fn files_needed(sockets: usize) -> usize {
     sockets.saturating_add(SPARE_CONNECTIONS + OWN_FILES)
 }
 const SPARE_TIME: Duration = Duration::from_secs(1);
-/// A client that reads nothing of its pending output for this long is disconnected.
-pub const WRITE_STALL_MAX: Duration = Duration::from_secs(5);
 
 const NO_IDLE_TIMEOUT: Duration = Duration::from_secs(365 * 24 * 3600);
 const PEEK_INTERVAL: Duration = Duration::from_millis(50);
@@ -242,6 +242,7 @@ impl Accepted {
             transport: TcpTransport::new(stream, session, Arc::clone(&peer.placement)),
             line: framing.is_none().then(RequestLine::default),
             idle: Idle::new(if framing.is_none() { idle_timeout } else { NO_IDLE_TIMEOUT }),
+            address: peer.address,
             write_stall: None,
             written: 0,
             fairness: Arc::clone(&peer.fairness),
@@ -310,11 +311,17 @@ impl Peer {
     /// Returns its identity for rate limits.
     pub fn id(&self) -> PeerId {
         let Peer { address, number: connection, limits_by_address, .. } = *self;
-        let Some(lane) = self.lane else {
-            return PeerId { address: address.ip(), connection, limits_by_address };
-        };
+        let id =
+            PeerId { address: address.ip(), connection, limits_by_address, is_own_tool: false };
+        let Some(lane) = self.lane else { return id };
         let address = Ipv4Addr::from_bits(LANE_ADDRESSES.to_bits() + lane % (1 << 23)).into();
-        PeerId { address, connection, limits_by_address: true }
+        PeerId { address, limits_by_address: true, ..id }
+    }
+
+    /// Like [`Peer::id`], for a request that may be from the web UI or from one of outcry's commands. A lane counts
+    /// all its requests.
+    pub fn id_of_request(&self, is_own_tool: bool) -> PeerId {
+        PeerId { is_own_tool: is_own_tool && self.lane.is_none(), ..self.id() }
     }
 
     /// Whether it uses TLS, with a certificate that is valid for this host.
@@ -375,8 +382,8 @@ pub struct Connection {
     /// `None` if the protocol is not HTTP.
     line: Option<RequestLine>,
     idle: Idle,
-    /// The deadline for a blocked write to make progress.
-    write_stall: Option<Pin<Box<Sleep>>>,
+    address: SocketAddr,
+    write_stall: Option<WriteStall>,
     /// Bytes written since it last yielded.
     written: usize,
     fairness: Arc<Fairness>,
@@ -395,14 +402,16 @@ impl Connection {
         context: &mut Context<'_>,
         polled: Poll<io::Result<T>>,
     ) -> Poll<io::Result<T>> {
-        let now = Instant::now();
         if polled.is_ready() {
-            (self.write_stall, self.idle.last_active) = (None, now);
+            self.write_stall = None;
+            self.idle.last_active = Instant::now();
             return polled;
         }
-        let write_stall =
-            self.write_stall.get_or_insert_with(|| Box::pin(sleep_until(now + WRITE_STALL_MAX)));
-        write_stall.as_mut().poll(context).map(|()| Err(io::ErrorKind::TimedOut.into()))
+        let write_stall = self.write_stall.get_or_insert_with(WriteStall::begin);
+        ready!(write_stall.poll_timeout(context, || self.transport.unread_output()));
+        let seconds = WRITE_STALL_MAX.as_secs();
+        info!("disconnected {}: it has read nothing for {seconds} seconds", self.address);
+        Poll::Ready(Err(io::ErrorKind::TimedOut.into()))
     }
 }
 

@@ -22,5 +22,6 @@ pub mod socket;
 pub mod threads;
 mod transport;
 pub mod websocket;
+mod write_stall;
 
 pub use quotes::QUOTE_SUBSTITUTE;

@@ -5,7 +5,7 @@ use std::net::IpAddr;
 
 use axum::http::header::{
     ACCESS_CONTROL_ALLOW_HEADERS, ACCESS_CONTROL_ALLOW_METHODS, ACCESS_CONTROL_ALLOW_ORIGIN,
-    ACCESS_CONTROL_MAX_AGE, HOST, ORIGIN, REFERER, VARY,
+    ACCESS_CONTROL_MAX_AGE, HOST, ORIGIN, REFERER, USER_AGENT, VARY,
 };
 use axum::http::{HeaderMap, HeaderName, HeaderValue};
 use axum::response::Response;
@@ -20,6 +20,12 @@ fn host_of(authority: &str) -> &str {
         Some((host, _)) => host,
         None => authority.split(':').next().unwrap_or(authority),
     }
+}
+
+/// Whether the web UI or one of outcry's own commands has sent the request. Their `User-Agent` is `outcry/VERSION`.
+pub fn is_of_own_tool(headers: &HeaderMap, nodes: &[String]) -> bool {
+    text(headers, USER_AGENT).is_some_and(|agent| agent.starts_with("outcry/"))
+        || is_of_web_ui(headers, nodes)
 }
 
 /// Whether a page of this server, or of another node of its cluster, has sent the request.
@@ -66,13 +72,13 @@ pub(crate) fn check_host(headers: &HeaderMap, peer: &Peer) -> Result<(), ApiErro
 
 /// Checks that the request's origin is allowed. Most programs send no `Origin`; some send the address that
 /// they call.
-fn check_origin(headers: &HeaderMap, peer: &Peer, allowed: &[String]) -> Result<(), ApiError> {
+fn check_origin(options: &Options, peer: &Peer, headers: &HeaderMap) -> Result<(), ApiError> {
     let Some(origin) = text(headers, ORIGIN) else { return Ok(()) };
     let authority = origin.split_once("://").map_or("", |(_, authority)| authority);
     let host = host_of(authority);
     // For a remote client the server may have any name. For a local one such a name could be DNS rebinding.
     let is_of_host = !peer.is_local() && text(headers, HOST) == Some(authority);
-    let is_named = allowed.iter().any(|it| it.eq_ignore_ascii_case(origin));
+    let is_named = configured_origin(options, headers).is_some();
     if is_loopback(host) || is_own(host, peer) || is_of_host || is_named {
         return Ok(());
     }
@@ -133,7 +139,7 @@ pub fn check_operator(options: &Options, peer: &Peer, headers: &HeaderMap) -> Re
         }
         check_host(headers, peer)?;
     }
-    check_known_origin(options, peer, headers)
+    check_origin(options, peer, headers)
 }
 
 /// Checks that the request's origin may use the WebSocket API. Over TLS it may also be the host that is called,
@@ -148,15 +154,7 @@ pub fn check_client_origin(
             .map(|authority| authority.map(|it| it.trim_end_matches(":443")));
     match host.filter(|_| origin == host) {
         Some(host) if peer.is_certified_for(host_of(host)) => Ok(()),
-        _ => check_known_origin(options, peer, headers),
-    }
-}
-
-/// Checks that the request's origin is allowed, or is the web UI of another node.
-fn check_known_origin(options: &Options, peer: &Peer, headers: &HeaderMap) -> Result<(), ApiError> {
-    match configured_origin(options, headers) {
-        Some(_) => Ok(()),
-        None => check_origin(headers, peer, &options.origins),
+        _ => check_origin(options, peer, headers),
     }
 }
 
@@ -191,10 +189,11 @@ mod tests {
     fn a_stranger_s_page_is_rejected_whatever_name_it_gives_this_machine() {
         let here = peer("127.0.0.1:50000", "127.0.0.1:8080");
         let far = peer("192.0.2.7:50000", "192.0.2.1:8080");
-        let allowed = ["https://desk.example".to_owned(), "null".to_owned()];
+        let origins = vec!["https://client.example".to_owned(), "null".to_owned()];
+        let options = Options { origins, ..Options::default() };
         let check = |peer: &Peer, host: &str, origin: &str, expected: bool| {
             let headers = headers(&[(HOST, host), (ORIGIN, origin)]);
-            let checked = check_origin(&headers, peer, &allowed);
+            let checked = check_origin(&options, peer, &headers);
             assert_eq!(checked.is_ok(), expected, "{host} {origin}");
         };
         for origin in [
@@ -202,7 +201,7 @@ mod tests {
             "http://127.0.0.1:8080",
             "https://[::1]",
             "http://app.localhost",
-            "https://desk.example",
+            "https://client.example",
             "null",
         ] {
             check(&here, "127.0.0.1:8080", origin, true);
@@ -212,7 +211,7 @@ mod tests {
             "http://evil.example:8080",
             "http://localhost.evil.example",
             "http://127.0.0.1.evil.example",
-            "https://desk.example.evil.example",
+            "https://client.example.evil.example",
             "file://",
             "",
         ] {
@@ -221,7 +220,7 @@ mod tests {
         check(&far, "exchange.example:8080", "http://exchange.example:8080", true);
         check(&far, "exchange.example:8080", "http://192.0.2.1:8080", true);
         check(&far, "exchange.example:8080", "http://evil.example:8080", false);
-        assert!(check_origin(&HeaderMap::new(), &here, &[]).is_ok());
+        assert!(check_origin(&Options::default(), &here, &HeaderMap::new()).is_ok());
     }
 
     #[test]

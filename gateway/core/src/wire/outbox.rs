@@ -153,6 +153,11 @@ impl Queue {
         self.places_count
     }
 
+    /// Returns a number that rises with each message and each place.
+    const fn entries_count(&self) -> u64 {
+        self.added + self.places_count
+    }
+
     /// Removes a place, and returns the bytes before it. A queue that is closed has none.
     fn release(&mut self, number: u64) -> Option<usize> {
         let index = self.reserved.binary_search_by_key(&number, |place| place.number).ok()?;
@@ -270,6 +275,8 @@ pub struct Outbox {
     pending_count: AtomicUsize,
     /// The number of [`ReadPause`]s.
     read_pauses: AtomicUsize,
+    /// The client has closed its side, so the requests that it has sent wait for nothing.
+    ignores_read_pauses: AtomicBool,
     /// The client has left, so nobody waits for the responses.
     is_abandoned: AtomicBool,
     /// A [`Writer`].
@@ -299,6 +306,7 @@ impl Outbox {
             share,
             pending_count: AtomicUsize::new(0),
             read_pauses: AtomicUsize::new(0),
+            ignores_read_pauses: AtomicBool::new(false),
             is_abandoned: AtomicBool::new(false),
             writer: AtomicU8::new(Writer::Idle as u8),
         }
@@ -502,12 +510,22 @@ impl Outbox {
     /// Whether the connection must not read further requests now.
     #[inline]
     pub fn is_reading_paused(&self) -> bool {
-        self.read_pauses.load(Ordering::Acquire) > 0 && !self.is_abandoned.load(Ordering::Relaxed)
+        self.read_pauses.load(Ordering::Acquire) > 0
+            && !self.ignores_read_pauses.load(Ordering::Relaxed)
     }
 
-    /// Records that the client has left. Its queries end, and the requests that it has sent no longer wait for them.
+    /// Lets the last requests of a client run, so that its cancel on disconnect does not wait for a query.
+    pub(super) fn end_read_pauses(&self) {
+        self.ignores_read_pauses.store(true, Ordering::Relaxed);
+    }
+
+    /// Records that the client gets no more responses. Its queries end.
     pub(super) fn abandon(&self) {
         self.is_abandoned.store(true, Ordering::Relaxed);
+    }
+
+    pub(super) fn is_abandoned(&self) -> bool {
+        self.is_abandoned.load(Ordering::Relaxed)
     }
 
     /// Returns whether the query that was responded to since the last call was invalid.

@@ -1,13 +1,14 @@
 //! The loop that all WebSocket connections share: time slices, keep-alive, and the close handshake.
 
 use std::future::poll_fn;
+use std::io;
 use std::pin::pin;
 use std::sync::Arc;
 use std::task::Poll;
 use std::time::Duration;
 
 use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::time::{Instant, sleep, sleep_until, timeout};
+use tokio::time::{Instant, sleep_until, timeout};
 
 use crate::options::Options;
 use crate::wire::fairness::Fairness;
@@ -20,8 +21,11 @@ use websocket::{Codec, Message};
 /// How long a closing client may take to read its last messages, and then to send its close frame.
 pub const CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// A connection whose reading is paused checks this often whether its client has left. A client that closes right after
-/// a short query still gets the response.
+/// How long a client that has closed its side may wait for the responses to its last requests. Common clients give up
+/// after ten seconds.
+const LAST_RESPONSES_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// A connection whose reading is paused checks this often whether its client has closed it.
 const CLOSE_CHECK_INTERVAL: Duration = Duration::from_millis(50);
 
 /// The reason why a connection ends; `None` if the client left or does not read.
@@ -52,7 +56,9 @@ pub async fn run_connection<S: AsyncRead + AsyncWrite + Unpin>(
     fairness.set_outbox(outbox);
     fairness.interceptor().into_iter().for_each(|it| it.opened(outbox));
     let ended = run_loop(socket, outbox, options, fairness, read).await;
-    outbox.abandon();
+    if ended.is_some() {
+        outbox.abandon();
+    }
     outbox.set_writer(Writer::Blocked);
     fairness.interceptor().into_iter().for_each(|it| it.closed(ended.is_some()));
     ended
@@ -82,6 +88,8 @@ async fn run_loop<S: AsyncRead + AsyncWrite + Unpin>(
                         has_input = true;
                         next_close_check = None;
                     }
+                    // The last responses would bypass the fault rules.
+                    _ if fairness.engaged_interceptor().is_some() => return cut_off(outbox),
                     _ => return None,
                 },
                 () = outbox.ready() => {}
@@ -99,7 +107,7 @@ async fn run_loop<S: AsyncRead + AsyncWrite + Unpin>(
                         // A connection whose time slice is over reads nothing.
                         fairness.begin();
                         if socket.is_closed_by_client() || fairness.is_closed_by_peer() {
-                            outbox.abandon();
+                            outbox.end_read_pauses();
                         }
                     }
                 }
@@ -131,6 +139,9 @@ async fn run_loop<S: AsyncRead + AsyncWrite + Unpin>(
         let outcome = read_on();
         let (load_ends, out) = (fairness.load_ends(now), &mut socket.codec.out);
         let interceptor = fairness.engaged_interceptor();
+        if outcome == Err(None) && interceptor.is_none() {
+            return None;
+        }
         if interceptor.is_some_and(Interceptor::is_mute) {
             out.clear();
         }
@@ -146,15 +157,15 @@ async fn run_loop<S: AsyncRead + AsyncWrite + Unpin>(
             match intercept::forward(interceptor, outbox, outcome.is_err(), out) {
                 Forwarded::Continue(due) => next = due.map_or(next, |due| due.min(next)),
                 Forwarded::Close(close) => return Some(close),
-                Forwarded::Drop => return None,
+                Forwarded::Drop => return cut_off(outbox),
                 Forwarded::Reset => {
                     fairness.reset_on_close();
-                    return None;
+                    return cut_off(outbox);
                 }
             }
         }
         if let Err(ended) = outcome {
-            return ended;
+            return ended.or_else(|| cut_off(outbox));
         }
         if next < timer.deadline() || now >= timer.deadline() {
             timer.as_mut().reset(next);
@@ -165,8 +176,8 @@ async fn run_loop<S: AsyncRead + AsyncWrite + Unpin>(
             if close.is_some() {
                 return close;
             }
-            if !write(socket, outbox, liveness.write_timeout()).await {
-                return None;
+            if write(socket, outbox, &mut liveness).await.is_err() {
+                return cut_off(outbox);
             }
             if !socket.codec.out.is_empty() {
                 // The outbox was closed during the write.
@@ -185,23 +196,53 @@ async fn run_loop<S: AsyncRead + AsyncWrite + Unpin>(
     }
 }
 
-/// Writes the queued output, unless the outbox is closed meanwhile. Returns `false` if the client has
-/// disconnected or reads too slowly. The listener disconnects a client that reads nothing.
+/// Ends a connection without the responses to its pending requests.
+fn cut_off(outbox: &Outbox) -> EndReason {
+    outbox.abandon();
+    None
+}
+
+/// Writes the queued output, unless the outbox is closed meanwhile. The listener disconnects a client that reads
+/// nothing, and the outbox one that reads too slowly.
 async fn write<S: AsyncRead + AsyncWrite + Unpin>(
     socket: &mut Socket<S>,
     outbox: &Outbox,
-    write_timeout: Duration,
-) -> bool {
-    // Nearly always it is done at once, and no timer is needed.
+    liveness: &mut Liveness,
+) -> io::Result<()> {
+    // Nearly always it is done at once.
     if let Poll::Ready(written) = poll_fn(|it| Poll::Ready(socket.poll_flush(it))).await {
-        return written.is_ok();
+        return written;
     }
     outbox.set_writer(Writer::Blocked);
+    let blocked_since = Instant::now();
     tokio::select! {
         biased;
-        written = socket.flush() => written.is_ok(),
-        () = outbox.closed() => true,
-        () = sleep(write_timeout) => false,
+        written = socket.flush() => written?,
+        () = outbox.closed() => {}
+    }
+    liveness.postpone(blocked_since.elapsed());
+    Ok(())
+}
+
+/// Sends the responses that a client has asked for before it closed its side of the connection.
+async fn send_last_responses<S: AsyncRead + AsyncWrite + Unpin>(
+    socket: &mut Socket<S>,
+    outbox: &Outbox,
+) -> io::Result<()> {
+    // Nothing may follow the response to its close frame.
+    let close_frame = std::mem::take(&mut socket.codec.out);
+    loop {
+        // A response is queued before its request stops being pending.
+        let has_all_responses = outbox.pending_count() == 0;
+        let is_closed = outbox.take(&mut socket.codec.out).is_some();
+        if !socket.codec.out.is_empty() {
+            socket.flush().await?;
+        } else if has_all_responses || is_closed {
+            socket.codec.out = close_frame;
+            return Ok(());
+        } else {
+            let _ = timeout(CLOSE_CHECK_INTERVAL, outbox.ready()).await;
+        }
     }
 }
 
@@ -213,6 +254,10 @@ pub async fn close_handshake<S: AsyncRead + AsyncWrite + Unpin>(
     ended: EndReason,
 ) {
     let Some(reason) = ended else {
+        if !outbox.is_abandoned() {
+            let _ = timeout(LAST_RESPONSES_TIMEOUT, send_last_responses(socket, outbox)).await;
+            outbox.abandon();
+        }
         // Flush the response to the client's close frame.
         let _ = timeout(CLOSE_TIMEOUT, socket.flush()).await;
         return;
@@ -283,9 +328,14 @@ impl Liveness {
         };
     }
 
-    /// How long a write may take.
-    pub const fn write_timeout(&self) -> Duration {
-        self.pings.timeout
+    /// Nothing is read while a write is blocked, so that time does not count against the client.
+    fn postpone(&mut self, blocked: Duration) {
+        if let Some(since) = &mut self.pings.waits_since {
+            *since += blocked;
+        }
+        if let Some((ends, _)) = &mut self.incomplete {
+            *ends += blocked;
+        }
     }
 
     /// Returns the time of the next check.
@@ -407,6 +457,18 @@ mod tests {
             frames_of(&bytes)
                 == [(opcode::TEXT, long.as_bytes().to_vec()), (opcode::PONG, Vec::new())]
         );
+    }
+
+    #[test]
+    fn the_time_of_a_blocked_write_does_not_count_against_a_pong() {
+        let options = Options::default();
+        let opened = Instant::now();
+        let mut liveness = Liveness::new(&options, Duration::from_secs(10), opened);
+        let pinged = opened + options.ping_interval;
+        assert!(liveness.check(pinged).unwrap().is_some());
+        liveness.postpone(2 * options.pong_timeout);
+        assert!(liveness.check(pinged + 2 * options.pong_timeout).is_ok());
+        assert_eq!(liveness.check(pinged + 3 * options.pong_timeout), Err(Close::NoPong));
     }
 
     #[test]

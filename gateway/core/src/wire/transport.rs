@@ -1,6 +1,7 @@
 //! A TCP socket, with TLS if the client has chosen it.
 
 use std::io;
+use std::os::fd::AsFd;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
@@ -75,6 +76,13 @@ impl TcpTransport {
             ready!(encryptor.close(|bytes| Pin::new(&mut *stream).poll_write(context, bytes)))?;
         }
         Pin::new(stream).poll_shutdown(context)
+    }
+
+    /// Returns the number of written bytes that the client has yet to read.
+    pub(super) fn unread_output(&self) -> usize {
+        let Some(stream) = &self.stream else { return 0 };
+        let (Ok(local), Ok(peer)) = (stream.local_addr(), stream.peer_addr()) else { return 0 };
+        platform::process::tcp::unread_output(stream.as_fd(), local, peer)
     }
 
     /// Makes the socket send a TCP reset when it closes.

@@ -21,7 +21,7 @@ use crate::request::{CONNECT, Incoming, Outcome, Request};
 use crate::rule::types::{Cut, Executed};
 
 /// The most requests whose responses are awaited. Beyond that, the oldest is forgotten.
-const RUNNING_MAX: usize = 10_000;
+pub(super) const RUNNING_MAX: usize = 10_000;
 /// The most subscriptions that are remembered. It is twice what a session accepts.
 const SUBSCRIPTIONS_MAX: usize = 2_000;
 
@@ -46,12 +46,7 @@ impl FixInterceptor {
             Logon::read(&message, encoding, self.port, &core.state.shared.options.fix.comp_id)
         });
         if is_first {
-            if logon.is_standard
-                && logon.key.is_none_or(|key| !core.state.accounts.keys.contains_key(&key))
-                && let [key] = core.state.verifiers.keys_of_fix_sender(&logon.client_comp_id)[..]
-            {
-                logon.key = Some(key);
-            }
+            logon.find_key(&core.state);
             self.connection.record_open(&logon.path(self.port));
             logon
                 .key

@@ -1,6 +1,7 @@
 //! The facts about a FIX connection that its port and its Logon give.
 
 use fix::{Message, tag};
+use gateway_core::state::OrderState;
 use protocol::ApiKey;
 
 use super::fields::text;
@@ -55,6 +56,16 @@ impl Logon {
                 Encoding::Sbe => text(message, tag::RECV_WINDOW).chars().take(20).collect(),
                 Encoding::Text => String::new(),
             },
+        }
+    }
+
+    /// In standard FIX, the SenderCompID can take the place of the Username.
+    pub(super) fn find_key(&mut self, state: &OrderState) {
+        if self.is_standard
+            && self.key.is_none_or(|key| !state.accounts.keys.contains_key(&key))
+            && let [key] = state.verifiers.keys_of_fix_sender(&self.client_comp_id)[..]
+        {
+            self.key = Some(key);
         }
     }
 

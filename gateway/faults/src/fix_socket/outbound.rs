@@ -33,6 +33,7 @@ impl FixInterceptor {
         is_last: bool,
         out: &mut Vec<u8>,
     ) -> Forwarded {
+        self.dropped.clear();
         while let Some((bytes, rest)) = wire::split(messages) {
             match wire::to_text(bytes) {
                 Some(text) => self.take_over(Sent { bytes, message: &Message::parse(&text) }),
@@ -55,6 +56,11 @@ impl FixInterceptor {
         }
         due.messages.iter().for_each(|message| out.extend_from_slice(message));
         due.end(out)
+    }
+
+    /// The MsgSeqNums of the messages that a rule has dropped in the last call of `forward`.
+    pub fn dropped(&self) -> &[u32] {
+        &self.dropped
     }
 
     pub(super) fn is_standard(&self) -> bool {
@@ -118,7 +124,10 @@ impl FixInterceptor {
         let silenced_by = (!is_withheld)
             .then(|| self.connection.silences_response(self.connection.state.position()));
         match silenced_by.flatten() {
-            Some(rule) => call.request.record(&outcome, Some(&rule)),
+            Some(rule) => {
+                self.dropped.push(seq_num(sent.message));
+                call.request.record(&outcome, Some(&rule));
+            }
             None => self.respond(&call, outcome, Some(sent)),
         }
     }
@@ -166,7 +175,7 @@ impl FixInterceptor {
     }
 
     /// Queues a message after `delay`, and applies the rules to it if it is an event.
-    fn send(&self, sent: Sent<'_>, mut outgoing: Outgoing, delay: Duration) {
+    fn send(&mut self, sent: Sent<'_>, mut outgoing: Outgoing, delay: Duration) {
         let has_reports = self.logon.as_ref().is_some_and(|it| it.has_reports);
         let book_stream = self.subscriptions.get(text(sent.message, tag::MD_REQ_ID)).copied();
         let json = reports::user_event(sent.message).filter(|_| has_reports);
@@ -179,6 +188,9 @@ impl FixInterceptor {
         plan.after += delay;
         if plan.adds_fields {
             outgoing.bytes = wire::add_field(&outgoing.bytes);
+        }
+        if matches!(plan.exclusive, Some(Action::Drop | Action::Silence { .. })) {
+            self.dropped.push(seq_num(sent.message));
         }
         // A standard session ends if a number comes again without PossDupFlag. A swapped message may come
         // after its resend.

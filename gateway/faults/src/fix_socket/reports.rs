@@ -11,34 +11,50 @@ use crate::request::Real;
 
 /// The codes with which a client cannot tell whether its request was executed.
 pub(super) const UNKNOWN_OUTCOME: [i32; 4] = [-1000, -1001, -1006, -1007];
+/// The types of messages that are always a rejection.
+pub(super) const REJECTION_TYPES: [&str; 6] = ["3", "5", "9", "j", "Y", "XAR"];
+
+#[derive(Clone, Copy)]
+pub(super) struct Rejection<'a> {
+    pub(super) code: Option<i32>,
+    pub(super) reason: &'a str,
+}
 
 /// Returns the error that a message reports, if it is a rejection.
 pub(super) fn error(message: &Message<'_>) -> Option<ApiError> {
+    let Rejection { code, reason } = rejection(message)?;
+    Some(match code {
+        Some(code @ (-1000 | -1001 | -1006)) => {
+            ApiError::new(code, reason.to_owned()).with_status(500)
+        }
+        None if text(message, tag::EXEC_TYPE) == "I" => ApiError::no_such_order(),
+        code => ApiError::new(code.unwrap_or(-1000), reason.to_owned()),
+    })
+}
+
+pub(super) fn rejection<'a>(message: &Message<'a>) -> Option<Rejection<'a>> {
     let is_rejection = match message.msg_type() {
-        msg_type::EXECUTION_REPORT => text(message, tag::ORD_STATUS) == "8",
+        // The rejection of a duplicate has the status of the earlier order.
+        msg_type::EXECUTION_REPORT => {
+            text(message, tag::ORD_STATUS) == "8" || text(message, tag::EXEC_TYPE) == "8"
+        }
         msg_type::LIST_STATUS => text(message, tag::LIST_ORDER_STATUS) == "7",
         msg_type::ORDER_MASS_CANCEL_REPORT => text(message, tag::MASS_CANCEL_RESPONSE) == "0",
         msg_type::SECURITY_LIST => !matches!(text(message, tag::SECURITY_REQUEST_RESULT), "" | "0"),
-        other => ["3", "5", "9", "j", "Y", "XAR"].contains(&other),
+        other => REJECTION_TYPES.contains(&other),
     };
     if !is_rejection {
         return None;
     }
     // Standard FIX has the code at the start of the text.
     let reason = text(message, tag::TEXT);
-    let own_field = text(message, tag::ERROR_CODE).parse().ok().map(|code| (code, reason));
+    let own_field = text(message, tag::ERROR_CODE).parse().ok().map(|code| (Some(code), reason));
     let in_text = || {
         let (code, reason) = reason.split_once(' ')?;
-        Some((code.trim_end_matches(':').parse().ok()?, reason))
+        Some((Some(code.trim_end_matches(':').parse().ok()?), reason))
     };
-    Some(match own_field.or_else(in_text) {
-        Some((code @ (-1000 | -1001 | -1006), reason)) => {
-            ApiError::new(code, reason.to_owned()).with_status(500)
-        }
-        Some((code, reason)) => ApiError::new(code, reason.to_owned()),
-        None if text(message, tag::EXEC_TYPE) == "I" => ApiError::no_such_order(),
-        None => ApiError::new(-1000, reason.to_owned()),
-    })
+    let (code, reason) = own_field.or_else(in_text).unwrap_or((None, reason));
+    Some(Rejection { code, reason })
 }
 
 /// Returns the response that ends with this message. `parts` are the orders of its earlier messages.

@@ -78,6 +78,8 @@ impl FixRequest {
                 (Method::ExchangeInfo.label(), tag::INSTRUMENT_REQ_ID)
             }
             msg_type::MARKET_DATA_REQUEST => (market_data_method(message), tag::MD_REQ_ID),
+            msg_type::SECURITY_STATUS_REQUEST => (UNSUPPORTED, tag::SECURITY_STATUS_REQ_ID),
+            msg_type::TRADING_SESSION_STATUS_REQUEST => (UNSUPPORTED, tag::TRAD_SES_REQ_ID),
             _ => (UNSUPPORTED, 0),
         };
         let targets = [tag::ORDER_ID, tag::ORIG_CL_ORD_ID, tag::LIST_ID, tag::ORIG_CL_LIST_ID];
@@ -222,6 +224,10 @@ impl FixRequest {
             | (t::ORDER_AMEND_KEEP_PRIORITY_REQUEST, t::ORDER_AMEND_REJECT)
             | (t::ORDER_MASS_CANCEL_REQUEST, t::ORDER_MASS_CANCEL_REPORT) => has_id(tag::CL_ORD_ID),
             (t::NEW_ORDER_LIST, t::LIST_STATUS) => has_id(tag::CL_LIST_ID),
+            (t::SECURITY_STATUS_REQUEST, t::SECURITY_STATUS) => has_id(tag::SECURITY_STATUS_REQ_ID),
+            (t::TRADING_SESSION_STATUS_REQUEST, t::TRADING_SESSION_STATUS) => {
+                has_id(tag::TRAD_SES_REQ_ID)
+            }
             (t::LIMIT_QUERY, t::LIMIT_RESPONSE) => has_id(tag::REQ_ID),
             (t::SECURITY_LIST_REQUEST, t::SECURITY_LIST) => has_id(tag::INSTRUMENT_REQ_ID),
             (t::MARKET_DATA_REQUEST, t::MARKET_DATA_SNAPSHOT | t::MARKET_DATA_REQUEST_REJECT) => {

@@ -38,6 +38,20 @@ pub(super) fn split(messages: &[u8]) -> Option<(&[u8], &[u8])> {
     (length > 0).then(|| messages.split_at(length))
 }
 
+/// Returns the MsgType of a message that a session has written, without reading its other fields.
+pub(super) fn type_of(bytes: &[u8]) -> Option<&str> {
+    match encoding(bytes) {
+        Encoding::Text => {
+            let field = bytes.split(|byte| *byte == fix::SOH).nth(2)?;
+            str::from_utf8(field.strip_prefix(b"35=")?).ok()
+        }
+        Encoding::Sbe => {
+            let header = sbe::FIX.header(&bytes[SOFH_BYTES..]).ok()?;
+            Some(sbe::FIX.template(header.template).ok()?.msg_type)
+        }
+    }
+}
+
 /// Returns a message in the text encoding, or `None` if it cannot be decoded.
 pub(super) fn to_text(bytes: &[u8]) -> Option<Cow<'_, [u8]>> {
     match encoding(bytes) {

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use protocol::number::parse_decimal;
 use serde_json::{Map, Value};
+use user_input::{duration, spelling};
 
 /// Every field that any rule may have.
 const FIELDS: [&str; 28] = [
@@ -11,11 +12,6 @@ const FIELDS: [&str; 28] = [
     "do", "as", "status", "code", "msg", "body", "executed", "hold", "how", "before", "after",
     "pings", "by", "escalate", "api", "params", "since",
 ];
-/// The units of a duration, in nanoseconds. `ms` comes before `s`, with which it ends.
-const UNITS: [(&str, u128); 4] =
-    [("ms", 1_000_000), ("s", 1_000_000_000), ("m", 60_000_000_000), ("h", 3_600_000_000_000)];
-/// `parse_decimal` returns this many units for 1.
-const DECIMAL_ONE: u128 = 100_000_000;
 
 /// The fields that were not read yet. A field that is `null` counts as absent.
 pub(super) struct Fields(Map<String, Value>);
@@ -77,7 +73,9 @@ impl Fields {
         max: Duration,
     ) -> Result<Option<Duration>, String> {
         let allowed = format!("a time such as \"500ms\" or \"30s\", up to {}s", max.as_secs());
-        self.read(name, &allowed, |it| duration(it.as_str()?).filter(|it| *it <= max))
+        self.read(name, &allowed, |value| {
+            duration::parse(value.as_str()?).filter(|time| *time <= max)
+        })
     }
 
     /// Errors: a field is left, so it has no meaning in this rule.
@@ -88,25 +86,15 @@ impl Fields {
     }
 }
 
-/// Parses a number into units of 10^-8. Further decimals are dropped, because programs compute times as floats.
+/// Parses a number into units of 10^-8. Further decimals are dropped, because programs compute chances as floats.
 pub(super) fn decimal(text: &str) -> Option<u128> {
     let end = text.find('.').map_or(text.len(), |point| text.len().min(point + 9));
     let (kept, dropped) = text.split_at_checked(end)?;
     parse_decimal(kept).ok().filter(|_| dropped.bytes().all(|it| it.is_ascii_digit()))
 }
 
-/// Parses a time such as `250ms`, `1.5s`, `2m` or `1h`.
-pub fn duration(text: &str) -> Option<Duration> {
-    let text = text.trim();
-    let (number, unit_ns) = UNITS.iter().find_map(|it| Some((text.strip_suffix(it.0)?, it.1)))?;
-    let nanoseconds = decimal(number.trim_end())?.checked_mul(unit_ns)? / DECIMAL_ONE;
-    u64::try_from(nanoseconds).ok().map(Duration::from_nanos)
-}
-
 /// Returns " (did you mean …?)" if a known name is close to the text.
 pub(super) fn suggestion<'a>(text: &str, known: impl Iterator<Item = &'a str>) -> String {
-    let text: String = text.chars().take(80).collect::<String>().to_lowercase();
-    let typos = known.map(|it| (strsim::damerau_levenshtein(&text, &it.to_lowercase()), it));
-    let nearest = typos.min().filter(|(typos, name)| typos * 3 <= name.len());
-    nearest.map_or_else(String::new, |(_, name)| format!(" (did you mean {name}?)"))
+    spelling::nearest(text, known)
+        .map_or_else(String::new, |name| format!(" (did you mean {name}?)"))
 }

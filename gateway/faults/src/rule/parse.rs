@@ -5,8 +5,9 @@ use std::time::Duration;
 use gateway_core::CLUSTER_NOTICE;
 use gateway_core::error::ApiError;
 use serde_json::Value;
+use user_input::duration;
 
-use super::fields::{Fields, decimal, duration, suggestion};
+use super::fields::{Fields, decimal, suggestion};
 use super::target::Target;
 use super::types::{
     Action, Api, CHANCE_UNITS, Cut, DELAY_MAX, Definition, Delay, Executed, Failure, NamedError,
@@ -21,9 +22,10 @@ const LAG_MAX: Duration = Duration::from_secs(60);
 const SWAP_HOLD: Duration = Duration::from_secs(1);
 /// The close code that Binance sends after 24 hours.
 const GOING_AWAY: u16 = 1001;
-const EVENTS_WITHOUT_SYMBOL: [&str; 5] = [
+const EVENTS_WITHOUT_SYMBOL: [&str; 6] = [
     "outboundAccountPosition",
     "balanceUpdate",
+    "marginCall",
     "eventStreamTerminated",
     "ACCOUNT_UPDATE",
     "listenKeyExpired",
@@ -169,7 +171,8 @@ fn action(name: &str, on: &[Target], api: Api, fields: &mut Fields) -> Result<Ac
 
 fn signed_milliseconds(text: &str) -> Option<i64> {
     let sign = if text.starts_with('-') { -1 } else { 1 };
-    let size = duration(text.strip_prefix(['-', '+']).unwrap_or(text)).filter(|it| *it <= DAY)?;
+    let size =
+        duration::parse(text.strip_prefix(['-', '+']).unwrap_or(text)).filter(|it| *it <= DAY)?;
     i64::try_from(size.as_millis()).ok().filter(|it| *it > 0).map(|it| sign * it)
 }
 
@@ -250,7 +253,7 @@ fn cut(fields: &mut Fields) -> Result<Cut, String> {
 fn delay(fields: &mut Fields, name: &str) -> Result<Option<Delay>, String> {
     let allowed =
         "\"30ms\", \"10ms..80ms\", or an object with `median` and a larger `p99`, up to 600s";
-    let time = |text: &str| duration(text).filter(|it| *it <= DELAY_MAX);
+    let time = |text: &str| duration::parse(text).filter(|it| *it <= DELAY_MAX);
     fields.read(name, allowed, |value| {
         if let Some(text) = value.as_str() {
             let (least, most) = text.split_once("..").unwrap_or((text, text));

@@ -16,19 +16,16 @@ use serde_json::value::RawValue;
 
 use super::fields::suggestion;
 
-/// The execution types and event types of user data. FIX lacks the last three.
-const USER_EVENTS: [&str; 12] = [
-    "NEW",
-    "CANCELED",
-    "REPLACED",
-    "REJECTED",
-    "TRADE",
-    "EXPIRED",
-    "TRADE_PREVENTION",
+/// The execution types of spot's reports.
+const EXECUTIONS: [&str; 7] =
+    ["NEW", "CANCELED", "REPLACED", "REJECTED", "TRADE", "EXPIRED", "TRADE_PREVENTION"];
+/// The event types of spot's user data. FIX has only the first two.
+pub(crate) const USER_EVENTS: [&str; 6] = [
     "executionReport",
     "listStatus",
     "outboundAccountPosition",
     "balanceUpdate",
+    "marginCall",
     "eventStreamTerminated",
 ];
 /// The execution type and the event types that only futures have.
@@ -91,16 +88,12 @@ impl Target {
             return Ok(Target::Stream(pattern.to_owned()));
         }
         if let Some(kind) = text.strip_prefix("user:") {
-            return match USER_EVENTS
-                .iter()
-                .chain(&FUTURES_EVENTS)
-                .find(|it| it.eq_ignore_ascii_case(kind))
-            {
+            let known = [&EXECUTIONS[..], &USER_EVENTS, &FUTURES_EVENTS].concat();
+            return match known.iter().find(|it| it.eq_ignore_ascii_case(kind)) {
                 Some(kind) => Ok(Target::User(Some((*kind).to_owned()))),
                 None => Err(format!(
-                    "`on`: user data has no events {kind:?}; use one of {}, {}",
-                    USER_EVENTS.join(", "),
-                    FUTURES_EVENTS.join(", ")
+                    "`on`: user data has no events {kind:?}; use one of {}",
+                    known.join(", ")
                 )),
             };
         }
@@ -190,7 +183,9 @@ impl Target {
         match self {
             Target::Method(_) => FIX_METHODS.iter().any(|method| self.covers(*method)),
             Target::Path(_) => false,
-            Target::User(Some(kind)) => USER_EVENTS[..USER_EVENTS.len() - 3].contains(&&**kind),
+            Target::User(Some(kind)) => {
+                EXECUTIONS.contains(&&**kind) || USER_EVENTS[..2].contains(&&**kind)
+            }
             _ => true,
         }
     }

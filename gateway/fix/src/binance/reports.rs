@@ -1,7 +1,7 @@
 //! The bodies of ExecutionReport (8) and ListStatus (N).
 
 use accounts::{Accounts, Leg, Order, OrderList};
-use binance_spot::reports::{Execution, ListStatus, effective_mode, expiry_reason, prevented_part};
+use binance_spot::reports::{Execution, ListStatus, effective_mode, expiry_code, prevented_part};
 use fix::time::Precision::Microseconds;
 use fix::{Fields, tag};
 use fix_sessions::{ord_status, time_in_force};
@@ -11,19 +11,6 @@ use protocol::{OrderKind, Quantity, Side, Stamp};
 
 use super::new_order::{peg_price, stp_mode};
 use super::order_list::{instructions, other_of_pair};
-
-/// The values of ExpiryReason from 1 on, by their names in REST.
-const EXPIRY_REASONS: [&str; 9] = [
-    "REJECTED",
-    "EXCHANGE_CANCELED",
-    "OCO_TRIGGER",
-    "OTO_PHASE_ONE_EXPIRED",
-    "UNFILLED_IOC_QUANTITY_EXPIRED",
-    "UNFILLED_FOK_ORDER_EXPIRED",
-    "INSUFFICIENT_LIQUIDITY",
-    "EXECUTION_RULE_PRICE_RANGE_EXCEEDED",
-    "EXHAUSTED",
-];
 
 pub(super) fn execution_report(fields: &mut Fields<'_>, report: &Execution<'_>, symbol: &str) {
     let order = report.order;
@@ -197,11 +184,6 @@ pub(super) fn leaves_quantity(order: &Order) -> Option<Quantity> {
     let used = order.executed.0.saturating_add(order.prevented.0);
     let is_known = !order.quantity.is_zero() && order.quote_quantity.is_zero();
     is_known.then(|| Quantity(order.quantity.0.saturating_sub(used)))
-}
-
-pub(super) fn expiry_code(order: &Order) -> Option<u8> {
-    let name = expiry_reason(order)?;
-    EXPIRY_REASONS.iter().position(|it| *it == name).map(|index| index as u8 + 1)
 }
 
 pub(super) const fn ord_type(order: &Order) -> u8 {

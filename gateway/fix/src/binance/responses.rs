@@ -29,10 +29,10 @@ pub(super) struct PendingRequest {
 }
 
 /// A request, as far as a rejection may repeat it.
-enum KeptRequest {
+pub(super) enum KeptRequest {
     /// See [`repeated_fields`].
     Fields(Vec<u8>),
-    /// It is converted only if it is rejected.
+    /// A valid frame of FIX SBE. It is converted only if it is rejected.
     Frame(Vec<u8>),
 }
 
@@ -52,30 +52,6 @@ impl KeptRequest {
 
 impl PendingRequest {
     pub(super) fn new(
-        kind: RequestKind,
-        message: &Message<'_>,
-        account: AccountId,
-        sender: &Sender,
-    ) -> PendingRequest {
-        PendingRequest::keeping(
-            kind,
-            KeptRequest::Fields(repeated_fields(message)),
-            account,
-            sender,
-        )
-    }
-
-    /// Like [`PendingRequest::new`], for a valid frame of FIX SBE.
-    pub(super) fn of_frame(
-        kind: RequestKind,
-        frame: &[u8],
-        account: AccountId,
-        sender: &Sender,
-    ) -> PendingRequest {
-        PendingRequest::keeping(kind, KeptRequest::Frame(frame.to_vec()), account, sender)
-    }
-
-    fn keeping(
         kind: RequestKind,
         request: KeptRequest,
         account: AccountId,

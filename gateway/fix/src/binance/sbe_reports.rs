@@ -1,7 +1,7 @@
 //! ExecutionReport and ExecutionReportAck in FIX SBE, written directly. They have the values of the tag-value report.
 
 use accounts::Order;
-use binance_spot::reports::{Execution, effective_mode, prevented_part};
+use binance_spot::reports::{Execution, effective_mode, expiry_code, prevented_part};
 use fix_sessions::ord_status;
 use gateway_core::facts::FillFacts;
 use protocol::{OrderKind, Stamp};
@@ -10,7 +10,7 @@ use sbe::{BlockWriter, EXPONENT, Scale, Writer, frame};
 
 use super::new_order::{peg_price, stp_mode};
 use super::reports::{
-    exec_type, expiry_code, leaves_quantity, ord_type, shown_time_in_force, side, trigger_direction,
+    exec_type, leaves_quantity, ord_type, shown_time_in_force, side, trigger_direction,
 };
 
 /// The null of an enum of characters.

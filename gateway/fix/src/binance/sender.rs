@@ -13,7 +13,7 @@ use sbe::{Writer, frame, tag_value};
 use tokio::time::Instant;
 
 use super::COMP_ID;
-use crate::market_data;
+use crate::market_data::session::Sender as MarketDataSender;
 use crate::metrics::Counts;
 use crate::session::machine_time;
 
@@ -227,7 +227,7 @@ impl Sender {
     }
 }
 
-impl market_data::Sender for Sender {
+impl MarketDataSender for Sender {
     fn send(&self, msg_type: &str, mut body: &dyn Fn(&mut Fields<'_>), wake_list: &mut WakeList) {
         if matches!(msg_type, msg_type::REJECT | msg_type::MARKET_DATA_REQUEST_REJECT) {
             self.0.counts.rejects.increment();

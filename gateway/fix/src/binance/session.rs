@@ -27,7 +27,9 @@ use super::limits::{Limits, Usage, write_indicators};
 use super::logon::{self, Logon};
 use super::reject::Reject;
 use super::requests::RequestKind;
-use super::responses::{PendingRequest, Response, allows_failure, needs_reject, repeated_fields};
+use super::responses::{
+    KeptRequest, PendingRequest, Response, allows_failure, needs_reject, repeated_fields,
+};
 use super::sender::{Encoding, Sender};
 use super::sessions::{AwaitedCommand, Entry};
 use super::{COMP_ID, encoding, sbe_requests, text_requests};
@@ -476,8 +478,7 @@ impl Active {
             now,
             received_at,
         };
-        let pending =
-            || PendingRequest::of_frame(kind, frame, self.logon.caller.account, &self.sender);
+        let pending = || self.pending(kind, KeptRequest::Frame(frame.to_vec()));
         if !self.try_send(core, request, pending) {
             return false;
         }
@@ -527,6 +528,11 @@ impl Active {
         self.api.sessions[core.index].lock().await_command(number, command);
     }
 
+    #[inline]
+    fn pending(&self, kind: RequestKind, request: KeptRequest) -> PendingRequest {
+        PendingRequest::new(kind, request, self.logon.caller.account, &self.sender)
+    }
+
     /// Runs an order entry message through its endpoint.
     fn send_command(
         &self,
@@ -536,13 +542,11 @@ impl Active {
         window: Option<Window>,
         received_at: Instant,
     ) -> Result<Option<Fault>, Reject> {
+        let pending = || self.pending(kind, KeptRequest::Fields(repeated_fields(message)));
         if let Some((symbol, fields)) = text_requests::decode(kind, body) {
             let request =
                 UsualRequest { symbol, fields, window, now: core.state.now(), received_at };
-            let account = self.logon.caller.account;
-            if self.try_send(core, request, || {
-                PendingRequest::new(kind, message, account, &self.sender)
-            }) {
+            if self.try_send(core, request, pending) {
                 return Ok(None);
             }
         }
@@ -553,8 +557,6 @@ impl Active {
             params: &params,
             caller,
             peer,
-            // The message limit takes the place of request weight.
-            has_weight: false,
             numbers: None,
             check: &Ok,
             timing: window
@@ -563,9 +565,7 @@ impl Active {
         };
         let sent = match message.get(tag::SOR) {
             Some(b"Y") => Err(ApiError::new(-1020, "This operation is not supported.")),
-            _ => {
-                request.send(core, PendingRequest::new(kind, message, caller.account, &self.sender))
-            }
+            _ => request.send(core, pending()),
         };
         match sent {
             Ok(command) if self.logon.wants_only_acks || allows_failure(message) => {

@@ -88,7 +88,12 @@ impl Venue {
     pub fn connect(&mut self, role: Role, comp_id: &str) -> TestClient {
         self.connections += 1;
         let address = IpAddr::from([192, 0, 2, 1]);
-        let peer = PeerId { address, connection: self.connections, limits_by_address: false };
+        let peer = PeerId {
+            address,
+            connection: self.connections,
+            limits_by_address: false,
+            is_own_tool: false,
+        };
         let outbox = Arc::new(Outbox::new(self.gateway.options.outbox));
         let client = Client {
             role,

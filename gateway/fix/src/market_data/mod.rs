@@ -10,7 +10,7 @@ mod instruments;
 mod registry;
 mod rejection;
 mod request;
-mod session;
+pub(crate) mod session;
 mod subscription;
 #[cfg(test)]
 mod tests;
@@ -21,6 +21,7 @@ use std::sync::Arc;
 use fix::{Message, Reject};
 use gateway_core::Gateway;
 use gateway_core::gateway::OrderGuard;
+use gateway_core::state::ViewCore;
 use parking_lot::Mutex;
 
 pub use registry::{MarketData, SUBSCRIPTIONS_MAX};
@@ -52,9 +53,31 @@ impl Service {
     ) -> Result<(), Reject> {
         // A snapshot must show the orders that were acknowledged before. If the log fails, the gateway stops anyway.
         core.unlocked(|| match self.gateway.current_views() {
-            Ok(core) => self.subscriptions.lock().handle(session, message, &core.views.market),
+            Ok(mut core) => self.respond(&mut core, session, message),
             Err(_) => Ok(()),
         })
+    }
+
+    fn respond(
+        &self,
+        core: &mut ViewCore,
+        session: &Session,
+        message: &Message<'_>,
+    ) -> Result<(), Reject> {
+        let mut market_data = self.subscriptions.lock();
+        if core.shared.options.plays_generated_markets {
+            market_data.prices_wanted_at = core.now();
+        }
+        market_data.handle(session, message, &core.views.market)?;
+        let late = std::mem::take(&mut market_data.late_snapshots);
+        if !late.is_empty() {
+            late.iter().for_each(|(instrument, _)| core.price_readers.note(*instrument));
+            let market_data = Arc::clone(&self.subscriptions);
+            core.with_played_prices(Box::new(move |core| {
+                market_data.lock().send_snapshots(&late, &core.views.market);
+            }));
+        }
+        Ok(())
     }
 
     /// Ends the subscriptions of a connection.

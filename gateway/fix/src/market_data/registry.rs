@@ -34,6 +34,10 @@ pub struct MarketData {
     touched: Vec<InstrumentId>,
     /// The log time of the newest command.
     now: Stamp,
+    /// A single snapshot needs the generated prices of this time. It is 0 unless this gateway plays them.
+    pub(super) prices_wanted_at: Stamp,
+    /// The single snapshots of the last request that wait for those prices.
+    pub(super) late_snapshots: Vec<(InstrumentId, Recipient)>,
     lists_sent: u64,
     wake_list: WakeList,
 }
@@ -108,16 +112,33 @@ impl MarketData {
         }
         check_snapshot_size(&content, &instruments)?;
         let recipient = Recipient { session: session.clone(), request_id: id.into(), content };
+        // The snapshots of a request keep their order, so they wait together.
+        let is_late =
+            instruments.iter().any(|instrument| instrument.lacks_prices_at(self.prices_wanted_at));
         for instrument in instruments {
             let output = &mut Output { instrument, wake_list: &mut self.wake_list };
             if is_subscription {
                 let subscription = Subscription::start(recipient.clone(), output);
                 self.subscriptions.entry(instrument.id).or_default().push(subscription);
+            } else if is_late {
+                self.late_snapshots.push((instrument.id, recipient.clone()));
             } else {
                 recipient.send_single_snapshot(output);
             }
         }
         Ok(())
+    }
+
+    pub(super) fn send_snapshots(
+        &mut self,
+        snapshots: &[(InstrumentId, Recipient)],
+        market: &Market,
+    ) {
+        for (id, recipient) in snapshots {
+            let Some(instrument) = market.instrument(*id) else { continue };
+            recipient
+                .send_single_snapshot(&mut Output { instrument, wake_list: &mut self.wake_list });
+        }
     }
 
     fn check_limits(

@@ -35,12 +35,6 @@ impl Rejection {
         }
     }
 
-    /// `expected` completes the sentence "Tag 264 must be".
-    pub(super) fn unsupported(reason: Reason, tag: u32, expected: &str) -> Rejection {
-        let text = format!("Tag {tag} must be {expected}.");
-        Rejection { reason: Some(reason), code: -1130, text }
-    }
-
     pub(super) fn duplicate_entries(group: &str) -> Rejection {
         let text = format!("Group '{group}' contains duplicate entries.");
         Rejection { reason: None, code: -1189, text }

@@ -30,6 +30,12 @@ impl From<Rejection> for Error {
     }
 }
 
+/// `expected` completes the sentence "Tag 264 must be".
+fn unsupported(reason: Reason, tag: u32, expected: &str) -> Error {
+    let text = format!("Tag {tag} must be {expected}.");
+    Error::Rejected(Rejection { reason: Some(reason), code: -1130, text })
+}
+
 /// The data that a request asks for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Content {
@@ -66,11 +72,7 @@ pub(super) enum Request<'a> {
 
 /// Returns the id of a request, which its responses repeat.
 pub(super) fn request_id<'a>(message: &Message<'a>, tag: u32) -> Result<&'a str, Reject> {
-    let id = message.required(tag)?;
-    match id.len() <= ID_BYTES_MAX {
-        true => Ok(id),
-        false => Err(Reject::value(tag, &format!("at most {ID_BYTES_MAX} bytes long"))),
-    }
+    fix_sessions::check_length(tag, message.required(tag)?, ID_BYTES_MAX)
 }
 
 /// Returns MDReqID, which in Binance FIX has the form of a client order id.
@@ -106,18 +108,12 @@ fn content(message: &Message<'_>, is_standard: bool) -> Result<Content, Error> {
         return Err(Rejection::one_side().into());
     }
     if message.flag(tag::AGGREGATED_BOOK)? == Some(false) && (bids || asks) {
-        return Err(
-            Rejection::unsupported(Reason::AggregatedBook, tag::AGGREGATED_BOOK, "Y").into()
-        );
+        return Err(unsupported(Reason::AggregatedBook, tag::AGGREGATED_BOOK, "Y"));
     }
     let is_full_refresh = match message.number(tag::MD_UPDATE_TYPE)? {
         Some(0) => is_standard,
         None | Some(1) => false,
-        _ => {
-            return Err(
-                Rejection::unsupported(Reason::UpdateType, tag::MD_UPDATE_TYPE, "0 or 1").into()
-            );
-        }
+        _ => return Err(unsupported(Reason::UpdateType, tag::MD_UPDATE_TYPE, "0 or 1")),
     };
     let depth = match message.number(tag::MARKET_DEPTH)? {
         _ if !bids && !asks => 0,
@@ -128,9 +124,7 @@ fn content(message: &Message<'_>, is_standard: bool) -> Result<Content, Error> {
         }
         Some(_) => {
             let expected = format!("from 1 to {BINANCE_DEPTH_MAX}");
-            return Err(
-                Rejection::unsupported(Reason::MarketDepth, tag::MARKET_DEPTH, &expected).into()
-            );
+            return Err(unsupported(Reason::MarketDepth, tag::MARKET_DEPTH, &expected));
         }
     };
     Ok(Content {
@@ -152,9 +146,7 @@ fn entry_types(message: &Message<'_>, is_standard: bool) -> Result<[bool; 5], Er
     let mut requested = [false; 5];
     for entry_type in group(message, tag::NO_MD_ENTRY_TYPES, tag::MD_ENTRY_TYPE)? {
         let Some(index) = codes.bytes().position(|code| entry_type == [code]) else {
-            return Err(
-                Rejection::unsupported(Reason::EntryType, tag::MD_ENTRY_TYPE, expected).into()
-            );
+            return Err(unsupported(Reason::EntryType, tag::MD_ENTRY_TYPE, expected));
         };
         if std::mem::replace(&mut requested[index], true) {
             return Err(Rejection::duplicate_entries("NoMDEntryTypes").into());

@@ -10,7 +10,7 @@ use protocol::{MILLISECOND_NS, Side};
 
 use super::binary;
 use super::book::{self, AllLevels, BestLevels};
-use super::entries::{BookUpdate, OfficialPrice, Snapshot, TradeEntry};
+use super::entries::{BookUpdate, Levels, OfficialPrice, Snapshot, TradeEntry};
 use super::request::Content;
 use super::session::{Dialect, Session};
 use super::text::TextWriter;
@@ -64,13 +64,7 @@ impl Subscription {
         let levels = book::levels(depth, &content);
         let official_prices = recipient.official_prices(output.instrument);
         if content.has_book() || dialect == Dialect::Standard {
-            let snapshot = Snapshot {
-                levels: &levels,
-                trades: &[],
-                official_prices: &official_prices,
-                last_update: depth.last_update(),
-            };
-            recipient.send_snapshot(&snapshot, output);
+            recipient.send_snapshot(&levels, &[], &official_prices, output);
         }
         let (has_all_levels, interval_ns) = match dialect {
             Dialect::Standard if content.depth == usize::MAX && !content.is_full_refresh => {
@@ -191,13 +185,7 @@ impl Subscription {
             || has_changed
             || !self.trades.is_empty()
         {
-            let snapshot = Snapshot {
-                levels,
-                trades: &self.trades,
-                official_prices: &self.official_prices,
-                last_update: depth.last_update(),
-            };
-            self.recipient.send_snapshot(&snapshot, output);
+            self.recipient.send_snapshot(levels, &self.trades, &self.official_prices, output);
         }
     }
 }
@@ -216,17 +204,22 @@ impl Recipient {
         let trade = output.instrument.last_trade().filter(|_| self.content.has_trades).map(entry);
         let (levels, trades) = (&book::levels(depth, &self.content), trade.as_slice());
         let official_prices = &self.official_prices(output.instrument);
-        self.send_snapshot(
-            &Snapshot { levels, trades, official_prices, last_update: depth.last_update() },
-            output,
-        );
+        self.send_snapshot(levels, trades, official_prices, output);
     }
 
     fn official_prices(&self, instrument: &Instrument) -> Vec<OfficialPrice> {
         OfficialPrice::latest(instrument.day.as_ref(), self.content.official_prices)
     }
 
-    fn send_snapshot(&self, snapshot: &Snapshot<'_>, output: &mut Output<'_>) {
+    fn send_snapshot(
+        &self,
+        levels: &Levels,
+        trades: &[TradeEntry],
+        official_prices: &[OfficialPrice],
+        output: &mut Output<'_>,
+    ) {
+        let last_update = output.instrument.depth.last_update();
+        let snapshot = &Snapshot { levels, trades, official_prices, last_update };
         if self.session.dialect == Dialect::BinanceSbe {
             return self.send_sbe(&binary::snapshot(output.instrument.symbol(), snapshot), output);
         }

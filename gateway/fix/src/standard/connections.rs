@@ -98,7 +98,8 @@ impl Connections {
         if matches!(event, Event::FixSessionUpdated(_)) {
             self.transmit_changed();
         }
-        self.store.apply(event, command, &views.accounts, &views.market);
+        let Views { accounts, market, controls, .. } = views;
+        self.store.apply(event, command, accounts, market, controls.rules_version);
         if !self.has_connections() {
             return;
         }

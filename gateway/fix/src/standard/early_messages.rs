@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use fix::msg_type;
-use fix_sessions::{ConnectionId, ReportedOrders, Reporter};
+use fix_sessions::{ConnectionId, ReportedOrders, Reporter, margin_news};
 use gateway_core::state::{ClientApi, OrderState};
 use protocol::event::CommandBegan;
 use protocol::fix_session::{FixSessionAction, FixSessionUpdate};
@@ -28,6 +28,13 @@ pub(super) struct EarlyMessages {
 
 fn clocks() -> (Instant, Stamp) {
     (Instant::now(), machine_time())
+}
+
+#[inline]
+fn send_to_all(connections: &[Arc<Shared>], message: (&str, &[u8]), now: (Instant, Stamp)) {
+    for shared in connections {
+        shared.send_early(&mut shared.lock(), message, false, now);
+    }
 }
 
 impl EarlyMessages {
@@ -69,14 +76,11 @@ impl ClientApi<OrderState> for EarlyMessages {
                 continue;
             }
             let message = (msg_type::EXECUTION_REPORT, self.report.as_slice());
-            for shared in connections {
-                shared.send_early(
-                    &mut shared.lock(),
-                    message,
-                    false,
-                    *self.now.get_or_init(clocks),
-                );
-            }
+            send_to_all(connections, message, *self.now.get_or_init(clocks));
+        }
+        if let Some((account, news)) = margin_news(event, &state.market, state.rules_version) {
+            let message = (news.msg_type, news.body.as_slice());
+            send_to_all(self.connections.of(account), message, *self.now.get_or_init(clocks));
         }
         match event {
             Event::FixSessionUpdated(updated) => {

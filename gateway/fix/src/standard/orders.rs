@@ -93,14 +93,12 @@ pub(super) fn run(
                 RequestKind::Modify(change) => {
                     let order = orders.of(&ids);
                     change.complete(order.as_deref())?;
-                    change.repeated.check(order.as_deref(), core.state.rules_version)?
+                    change.repeated.check(order.as_deref())?
                 }
                 _ => None,
             };
             let is_market_fill_or_kill = match &mut kind {
-                RequestKind::New(order) => {
-                    order.take_market_fill_or_kill(core.state.rules_version)?
-                }
+                RequestKind::New(order) => order.take_market_fill_or_kill()?,
                 _ => false,
             };
             let request = SessionRequest {
@@ -108,7 +106,6 @@ pub(super) fn run(
                 params: &to_params(kind.parameters()),
                 caller: shared.admitted.caller,
                 peer: shared.admitted.client.peer,
-                has_weight: false,
                 numbers: Some((connection.id.number, connection.received())),
                 check: &|built| {
                     if is_market_fill_or_kill {

@@ -43,6 +43,7 @@ impl RecentRequests {
 
     /// Records that the request with this id changes the details of an order.
     pub(super) fn note_detail_change(&mut self, order: OrderId, id: u64) {
+        // At least half of them are outdated then, so the cleanup costs a constant time for each entry.
         if self.detail_changes.len() > 2 * self.commands.len() {
             self.detail_changes.retain(|_, id| self.commands.contains_key(id));
         }

@@ -16,7 +16,6 @@ use gateway_core::wire::outbox::{Close, PendingResponse};
 use gateway_core::wire::threads::Thread;
 use protocol::command::key_permission;
 use protocol::fix_session::{FixSessionAction, TimedFixLogon, UpdateFixSession};
-use protocol::rules::{RULES_FIX, RULES_TRADING_DAYS};
 use protocol::{Envelope, Event, RejectReason, Sequence, Stamp};
 use tokio::time::Instant;
 
@@ -75,11 +74,6 @@ impl TradingSession {
     ) -> Result<TradingSession, String> {
         let is_primary = core.state.shared.check_is_primary();
         is_primary.map_err(|error| format!("{} {}", error.code, error.message))?;
-        if core.state.rules_version < RULES_FIX {
-            return Err(
-                "Standard FIX is available once every node of the cluster is upgraded.".into()
-            );
-        }
         let Admitted { caller, comp_ids, messages_max, .. } = admitted;
         let is_drop_copy = admitted.client.role == Role::DropCopy;
         let (mut connections, name) = (api.connections.lock(), logon.session_name(is_drop_copy));
@@ -146,8 +140,8 @@ impl TradingSession {
             self.flush(core, true);
             return Ok(message.error.as_ref().map(|_| Fault::Invalid));
         };
-        let OrderState { market, accounts, rules_version, .. } = &core.state;
-        request.kind.adapt(message, market, accounts, state.connection.account, *rules_version);
+        let OrderState { market, accounts, .. } = &core.state;
+        request.kind.adapt(message, market, accounts, state.connection.account);
         let ids = state.recent.ids_of(message);
         let obstacle = if state.recent.is_in_flight(ids) {
             state.has_waiting_message = true;
@@ -189,8 +183,8 @@ impl TradingSession {
         let request = state.connection.handle_message(message, clocks(core, received_at));
         let fault = request.and_then(|mut request| {
             let account = state.connection.account;
-            let OrderState { market, accounts, rules_version, .. } = &core.state;
-            request.kind.adapt(message, market, accounts, account, *rules_version);
+            let OrderState { market, accounts, .. } = &core.state;
+            request.kind.adapt(message, market, accounts, account);
             let views = &view_core.views;
             let orders = connections.store.orders(account, &views.accounts, &views.market);
             let context = Context { requester: &self.requester, views, orders };
@@ -311,9 +305,7 @@ fn send_update(
     let plain = UpdateFixSession { envelope: Envelope::INTERNAL, update };
     let is_logon =
         matches!(update.action, FixSessionAction::Logon | FixSessionAction::LogonWithReset);
-    let is_timed = is_logon
-        && core.state.shared.host.cluster.is_some()
-        && core.state.rules_version >= RULES_TRADING_DAYS;
+    let is_timed = is_logon && core.state.shared.host.cluster.is_some();
     let command =
         if is_timed { TimedFixLogon { plain, sent: logon_sent }.into() } else { plain.into() };
     let pending = PendingUpdate {

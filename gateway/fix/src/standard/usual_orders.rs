@@ -48,9 +48,7 @@ pub(super) fn try_send(
         }
         RequestKind::Modify(change) => {
             let order = orders.named(change.ids.order, &mut state.open_orders)?;
-            if change.is_incomplete
-                || change.repeated.check(Some(order), core.state.rules_version) != Ok(None)
-            {
+            if change.is_incomplete || change.repeated.check(Some(order)) != Ok(None) {
                 return None;
             }
             (change.ids.symbol, modify(change, order)?)

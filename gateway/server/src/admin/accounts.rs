@@ -9,8 +9,8 @@ use gateway_core::state::Views;
 use gateway_core::state::fix_senders::FixSenders;
 use gateway_core::state::signature::parse_public_key;
 use protocol::command::*;
+use protocol::futures::AlgoStatus;
 use protocol::instrument::AssetName;
-use protocol::rules::RULES_FIX_CLIENTS;
 use protocol::text::is_name;
 use protocol::{
     AccountId, Amount, AssetId, Bytes, Envelope, KeyKind, RejectReason, Stamp, TransferDirection,
@@ -114,10 +114,22 @@ impl Admin<'_> {
         Ok(object(|json| ListedAccount::of(&core.views, account).write(json, &core.views)))
     }
 
+    pub(super) fn stocks(&self, name: &str) -> AdminResult {
+        let core = self.core()?;
+        let account = find(&core.views, name)?;
+        Ok(list(|json| binance_spot::write_stock_accounts(json, &core.views, account)))
+    }
+
     pub(super) fn recent_symbols(&self, name: &str) -> AdminResult {
         let core = self.core()?;
-        let recent =
-            find(&core.views, name)?.recent_instruments().into_iter().take(RECENT_SYMBOLS_MAX);
+        let account = find(&core.views, name)?;
+        let mut recent = account.recent_instruments();
+        for algo in account.futures.algos() {
+            if algo.status != AlgoStatus::New && !recent.contains(&algo.request.instrument) {
+                recent.push(algo.request.instrument);
+            }
+        }
+        let recent = recent.into_iter().take(RECENT_SYMBOLS_MAX);
         let recent = recent.filter_map(|instrument| core.views.market.any_instrument(instrument));
         Ok(list(|json| recent.for_each(|instrument| json.text(instrument.symbol()))))
     }
@@ -133,7 +145,6 @@ impl Admin<'_> {
             None => account_permission::ALL,
         };
         if requested.short_sales {
-            self.check_short_sales_are_known()?;
             permissions |= account_permission::SHORT_SALES;
         }
         let (envelope, trade_group) = (Envelope::INTERNAL, requested.trade_group);
@@ -143,9 +154,6 @@ impl Admin<'_> {
 
     pub(super) async fn change_account(&self, name: &str) -> AdminResult {
         let requested: AccountTerms = self.read()?;
-        if requested.short_sales == Some(true) {
-            self.check_short_sales_are_known()?;
-        }
         let command = {
             let core = self.core()?;
             let account = find(&core.views, name)?;
@@ -260,10 +268,6 @@ impl Admin<'_> {
         }
         if key.public_key.is_some() {
             return Err(wrong(400, "only an HMAC key can have them"));
-        }
-        // An older node would take them for a part of the secret.
-        if self.gateway.orders(0).state.rules_version < RULES_FIX_CLIENTS {
-            return Err(wrong(409, "they need outcry 0.11 on every node"));
         }
         let core = self.core()?;
         let is_taken = |id: &&String| !core.views.verifiers.keys_of_fix_sender(id).is_empty();

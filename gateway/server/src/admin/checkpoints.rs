@@ -5,7 +5,7 @@ use gateway_core::json::Json;
 use gateway_core::state::checkpoints::{CHECKPOINTS_MAX, Checkpoint};
 use serde::Deserialize;
 
-use super::request::{Admin, AdminResult, list, object, rejection};
+use super::request::{Admin, AdminResult, object, objects, rejection};
 
 /// The maximum length of a name, in bytes.
 const NAME_MAX: usize = 64;
@@ -19,11 +19,7 @@ struct Named {
 impl Admin<'_> {
     pub(super) fn checkpoints(&self) -> AdminResult {
         let core = self.core()?;
-        Ok(list(|json| {
-            for (name, checkpoint) in &core.checkpoints {
-                json.object(|json| write(json, name, checkpoint));
-            }
-        }))
+        Ok(objects(&core.checkpoints, |json, (name, checkpoint)| write(json, name, checkpoint)))
     }
 
     /// Takes a checkpoint, replacing an earlier one with the same name.

@@ -19,8 +19,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(1);
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct OneNode {
-    node: u32,
+pub(super) struct OneNode {
+    pub(super) node: u32,
 }
 
 const NO_CLUSTER: &str = "this node is not in a cluster: `outcry top` shows its state. `outcry cluster --demo --listen 0` \

@@ -7,14 +7,14 @@ use gateway_core::error::ApiError;
 use gateway_core::gateway::Gateway;
 use gateway_core::state::Views;
 use marketdata::Instrument;
-use protocol::command::{CancelOrder, ClientOrderId, NewOrder, OrderRequest};
+use protocol::command::{ClientOrderId, NewOrder, OrderRequest};
 use protocol::futures::{NewContractOrder, PositionSide};
 use protocol::{
-    AccountId, Amount, CancelRestrictions, Command, Envelope, InstrumentDefinition, InstrumentId,
-    InstrumentStatus, OrderId, OrderKind, Price, Quantity, RejectReason, SCALE, Side, StpMode,
-    TimeInForce,
+    AccountId, Amount, Command, Envelope, InstrumentDefinition, InstrumentId, InstrumentStatus,
+    OrderId, OrderKind, Price, Quantity, RejectReason, SCALE, Side, StpMode, TimeInForce,
 };
 
+use super::orders::cancel_of;
 use super::request::{Admin, find, find_instrument, rejection};
 
 /// Limits the loops that a bot could prolong by replacing every order that is filled.
@@ -228,15 +228,8 @@ impl Counterparty {
 
     /// An order that was filled meanwhile is no error.
     pub(super) async fn cancel(&self, orders: &[Order]) -> Result<()> {
-        for &Order { id: order, account, instrument, .. } in orders {
-            let cancel = CancelOrder {
-                envelope: Envelope::INTERNAL,
-                account,
-                instrument,
-                order,
-                restrictions: CancelRestrictions::None,
-            };
-            match self.admin().submit(cancel).await {
+        for order in orders {
+            match self.admin().submit(cancel_of(order)).await {
                 Err(error) if error != ApiError::plain(RejectReason::UnknownOrder) => {
                     return Err(error);
                 }

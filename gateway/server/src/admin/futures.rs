@@ -135,7 +135,6 @@ impl Admin<'_> {
     /// Closes a position or a part of it, as Binance's auto-deleveraging does.
     pub(super) async fn deleverage(&self, name: &str, symbol: &str) -> AdminResult {
         let requested: Deleveraging = self.read()?;
-        self.check_upgraded()?;
         let quantity = requested.quantity.map(|it| decimal("quantity", &it)).transpose()?;
         let command = {
             let core = self.core()?;

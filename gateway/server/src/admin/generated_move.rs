@@ -7,6 +7,7 @@ use generator::scaled;
 use marketdata::Instrument;
 use protocol::price_model::SetPriceModel;
 use protocol::{Envelope, Price};
+use tokio::sync::oneshot;
 
 use super::counterparty::short;
 use super::request::{Admin, find_instrument, rejection};
@@ -19,6 +20,34 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 const NEAR_PARTS: u64 = 500;
 
 impl Admin<'_> {
+    /// Plays the seconds that unused symbols have missed, which a move or a change of phase would otherwise skip. These
+    /// are the symbols with the base asset of this one, or else all.
+    pub(super) async fn catch_up_prices(&self, symbol: Option<&str>) -> Result<(), ApiError> {
+        if !self.gateway.options.plays_generated_markets {
+            return Ok(());
+        }
+        let (sender, played) = oneshot::channel();
+        {
+            let mut core = self.core()?;
+            // The caller rejects an unknown symbol.
+            let named = symbol.map(|symbol| find_instrument(&core.views, symbol)).transpose();
+            let Ok(named) = named else { return Ok(()) };
+            let base = named.map(|instrument| instrument.base);
+            let now = now(&core);
+            let behind = core.views.market.all_instruments().filter(|other| {
+                base.is_none_or(|base| [other.base, other.quote].contains(&base))
+                    && other.lacks_prices_at(now)
+            });
+            let behind = Vec::from_iter(behind.map(|instrument| instrument.id));
+            if behind.is_empty() {
+                return Ok(());
+            }
+            behind.into_iter().for_each(|instrument| core.price_readers.note(instrument));
+            core.with_played_prices(Box::new(move |_| _ = sender.send(())));
+        }
+        played.await.map_err(|_| ApiError::shutting_down())
+    }
+
     /// Returns false if the symbol has no generated prices.
     pub(super) async fn move_generated(
         &self,

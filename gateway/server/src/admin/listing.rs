@@ -10,7 +10,6 @@ use marketdata::Instrument;
 use protocol::command::{COMMISSION_RATE_MAX, DefineInstrument, DelistInstrument, SetFees};
 use protocol::futures::DefineContract;
 use protocol::instrument::filter;
-use protocol::rules::RULES_BNB;
 use protocol::{
     Command, Envelope, FeeScope, Filters, InstrumentDefinition, InstrumentStatus, MILLISECOND_NS,
     Stamp, Text,
@@ -183,9 +182,7 @@ fn fee_scope(views: &Views, requested: &NewFees) -> Result<(FeeScope, Text<32>),
 }
 
 fn check_delisting(views: &Views, instrument: &Instrument) -> Result<(), ApiError> {
-    let text = if views.controls.rules_version < RULES_BNB {
-        "some nodes of the cluster do not know delistings: upgrade them first"
-    } else if views.controls.mirrors.contains_key(&instrument.id) {
+    let text = if views.controls.mirrors.contains_key(&instrument.id) {
         "the symbol mirrors another market, which keeps its book filled: set its status instead"
     } else if instrument.is_delisted {
         "the symbol is delisted already: the status TRADING lists it again"

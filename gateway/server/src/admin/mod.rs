@@ -9,6 +9,7 @@ mod counterparty;
 mod fill;
 mod futures;
 mod generated_move;
+mod generated_venues;
 mod latency;
 mod listing;
 mod mirror;
@@ -23,7 +24,7 @@ mod risk;
 mod rules;
 mod short_sales;
 mod standby;
-mod stocks;
+mod test_report;
 mod trading_days;
 mod venue;
 mod web_ui;
@@ -53,22 +54,9 @@ pub(crate) use venue::write_engine_placement;
 /// A request from a throttled address waits at most this long for its token check.
 const THROTTLE_WAIT_MAX: Duration = Duration::from_secs(2);
 
-/// Handles one request.
-pub(crate) async fn handle(gateway: &Arc<Gateway>, peer: &Peer, request: Request) -> Response {
-    respond(&gateway.options, &gateway.host, Some(gateway), peer, request).await
-}
-
-/// Handles one request while the gateway does not serve. Only the routes that need no views work.
-pub(crate) async fn handle_on_fallback(
-    options: &Options,
-    host: &Host,
-    peer: &Peer,
-    request: Request,
-) -> Response {
-    respond(options, host, None, peer, request).await
-}
-
-async fn respond(
+/// Handles one request. `gateway` is `None` while it does not serve, and then only the routes that need no views
+/// work.
+pub(crate) async fn handle(
     options: &Options,
     host: &Host,
     gateway: Option<&Arc<Gateway>>,
@@ -112,6 +100,7 @@ async fn dispatch(
     if rank == AccessLevel::WebUi {
         web_ui::check(&parts.method, &path)?;
     }
+    let faults = parts.extensions.get::<Option<Arc<Faults>>>().and_then(Option::as_ref);
     match (parts.method.as_str(), &path[..], gateway) {
         ("POST", ["cluster", "skip"], _) => repairs::skip(host, &body).await,
         ("POST", ["cluster", "recover"], _) => repairs::recover(host, &body).await,
@@ -120,10 +109,12 @@ async fn dispatch(
             Err(ApiError::new(-1016, "The exchange does not serve: see /readyz.").with_status(503))
         }
         (verb, ["faults" | "lanes", ..], _) => {
-            let faults = parts.extensions.get::<Option<Arc<Faults>>>().and_then(Option::as_ref);
             let text = "fault injection is off: start the exchange with --set faults.enabled=true";
             let faults = faults.ok_or_else(|| rejection(403, text))?;
             handle_admin(faults, verb, &path, parts.uri.query().unwrap_or(""), &body).await
+        }
+        ("POST", ["accounts", name, "report"], Some(gateway)) => {
+            Admin { gateway, body: &body, query: "" }.test_report(faults, name).await
         }
         (.., Some(gateway)) => {
             let admin = Admin { gateway, body: &body, query: parts.uri.query().unwrap_or("") };
@@ -228,6 +219,8 @@ impl Admin<'_> {
             ("PUT", ["instruments", symbol, "prices"]) => self.set_prices(symbol).await,
             ("POST", ["instruments", symbol, "funding"]) => self.settle_funding(symbol).await,
             ("POST", ["instruments", symbol, "move"]) => self.move_price(symbol).await,
+            ("PUT", ["venues", venue, "books", symbol]) => self.set_venue_book(venue, symbol).await,
+            ("PUT", ["venues", venue, "outage"]) => self.set_venue_outage(venue).await,
             ("GET", ["accounts", name, "positions"]) => self.positions(name),
             ("PUT", ["accounts", name, "positions", of]) => self.set_position(name, of).await,
             ("POST", ["accounts", name, "positions", of, "deleverage"]) => {
@@ -248,6 +241,7 @@ impl Admin<'_> {
             ("PUT", ["orders", id]) => self.replace_order(id).await,
             ("POST", ["orders", id, "fill"]) => self.fill_order(id).await,
             ("GET", ["orders", id, "life"]) => self.audit_trail(id).await,
+            ("GET", ["reasons"]) => self.close_reasons(),
             ("GET", ["refusals"]) => self.rejections(),
             ("GET", ["requests"]) => self.requests(),
             ("GET", ["problems"]) => self.problems(),

@@ -1,17 +1,22 @@
 //! Admin routes for orders: cancel, replace, and the audit trail.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use accounts::Order;
 use gateway_core::error::ApiError;
 use gateway_core::state::ExplainError;
 use protocol::command::{CancelOrder, ClientOrderId, MassCancel, ReplaceOrder};
 use protocol::{
     AccountId, CancelRestrictions, Envelope, InstrumentId, MassCancelCause, OrderId, Price,
-    Quantity,
+    Quantity, RejectReason,
 };
 use serde::Deserialize;
 
 use super::request::{Admin, AdminResult, decimal, find, find_instrument, object, rejection};
+
+/// The most orders whose reasons one request returns, because it holds up the view thread.
+const REASONS_MAX: usize = 500;
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -31,12 +36,10 @@ impl Admin<'_> {
             let account =
                 account.map(|name| find(&core.views, &name).map(|it| it.id)).transpose()?;
             let instrument = symbol.map(|it| find_instrument(&core.views, &it).map(|it| it.id));
-            MassCancel {
-                envelope: Envelope::INTERNAL,
-                account: account.unwrap_or(AccountId::NONE),
-                instrument: instrument.transpose()?.unwrap_or(InstrumentId::NONE),
-                cause: MassCancelCause::Administrator,
-            }
+            mass_cancel(
+                account.unwrap_or(AccountId::NONE),
+                instrument.transpose()?.unwrap_or(InstrumentId::NONE),
+            )
         };
         let canceled = self.submit(command).await?;
         Ok(object(|json| json.number_field("canceled", canceled)))
@@ -54,13 +57,7 @@ impl Admin<'_> {
                 let status = order.status.as_str();
                 return Err(rejection(409, format!("order {} is {status} already", id.0)));
             }
-            CancelOrder {
-                envelope: Envelope::INTERNAL,
-                account: order.account,
-                instrument: order.instrument,
-                order: id,
-                restrictions: CancelRestrictions::None,
-            }
+            cancel_of(&order)
         };
         let canceled = self.submit(command).await?;
         Ok(object(|json| json.number_field("canceled", canceled)))
@@ -88,6 +85,25 @@ impl Admin<'_> {
             json.text_field("symbol", symbol.as_ref().map_or("", |symbol| symbol.as_str()));
             json.decimal_field("price", price);
             json.decimal_field("quantity", quantity);
+        }))
+    }
+
+    /// Returns why orders were closed. Those that are open, filled or no longer kept are left out.
+    pub(super) fn close_reasons(&self) -> AdminResult {
+        self.allow_only(&["orders"])?;
+        let listed = self.query_param("orders")?.unwrap_or_default();
+        let ids = listed.split_terminator(',').map(order_id).collect::<Result<BTreeSet<_>, _>>()?;
+        if ids.len() > REASONS_MAX {
+            return Err(rejection(400, format!("parameter orders: at most {REASONS_MAX} ids")));
+        }
+        let core = self.core()?;
+        Ok(object(|json| {
+            for order in ids.iter().filter_map(|id| core.views.accounts.search(*id)) {
+                if let Some(reason) = order.close_reason {
+                    let text = order.refusal.map_or(reason.text(), RejectReason::text);
+                    json.text_field(&order.id.to_string(), text);
+                }
+            }
         }))
     }
 
@@ -119,4 +135,21 @@ fn named(text: &str) -> Result<String, ApiError> {
 pub(super) fn order_id(text: &str) -> Result<OrderId, ApiError> {
     let number = text.parse().ok().filter(|number| *number > 0);
     number.map(OrderId).ok_or_else(|| rejection(404, "no such order: an order id is a number"))
+}
+
+/// Returns the operator's cancel of one order.
+pub(super) fn cancel_of(order: &Order) -> CancelOrder {
+    CancelOrder {
+        envelope: Envelope::INTERNAL,
+        account: order.account,
+        instrument: order.instrument,
+        order: order.id,
+        restrictions: CancelRestrictions::None,
+    }
+}
+
+/// Returns the operator's cancel of all orders of an account on an instrument. `NONE` stands for all.
+pub(super) fn mass_cancel(account: AccountId, instrument: InstrumentId) -> MassCancel {
+    let cause = MassCancelCause::Administrator;
+    MassCancel { envelope: Envelope::INTERNAL, account, instrument, cause }
 }

@@ -34,6 +34,7 @@ impl Admin<'_> {
         if target.is_zero() {
             return Err(rejection(400, "price: a number above zero"));
         }
+        self.catch_up_prices(Some(symbol)).await?;
         let response = object(|json| {
             json.text_field("symbol", symbol);
             json.decimal_field("price", target);
@@ -50,6 +51,7 @@ impl Admin<'_> {
                 );
                 return Err(rejection(400, text));
             }
+            self.move_venues(symbol, target, true).await?;
             return self.wait_for_generated_price(symbol).await.map(|()| response);
         };
         let party = Counterparty::new(self, &account, symbol)?;
@@ -72,9 +74,9 @@ impl Admin<'_> {
             party.check_move(target)?;
         }
         // Otherwise the generated prices would pull it back. A contract's mark is pinned.
-        if self.gateway.options.plays_generated_markets && !party.is_contract {
-            self.move_generated(symbol, target).await?;
-        }
+        let is_generated = self.gateway.options.plays_generated_markets
+            && !party.is_contract
+            && self.move_generated(symbol, target).await?;
         self.run_alone(async move {
             for price in path(party.price()?.unwrap_or(target), target, steps, party.tick()) {
                 match party.is_contract {
@@ -82,6 +84,10 @@ impl Admin<'_> {
                     false => party.move_spot(price, liquidity).await?,
                 }
             }
+            party
+                .admin()
+                .move_venues(party.definition.symbol.as_str(), target, is_generated)
+                .await?;
             Ok(response)
         })
         .await

@@ -9,7 +9,7 @@ use status::MemberState;
 
 use super::cluster::{state_of, wait_until};
 use super::request::{AdminResult, object, read_body, rejection};
-use super::standby::write_promotion;
+use super::standby::{Forced, write_promotion};
 
 /// Long enough for an election between distant nodes.
 const TIMEOUT: Duration = Duration::from_secs(8);
@@ -20,13 +20,6 @@ const PROMOTION_TIMEOUT: Duration = Duration::from_secs(3);
 #[serde(deny_unknown_fields)]
 struct Skip {
     sequence: u64,
-}
-
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Recover {
-    #[serde(default)]
-    force: bool,
 }
 
 /// Logs the decision to skip a command, and responds when the engine continues.
@@ -77,7 +70,7 @@ pub(super) async fn skip(host: &Host, body: &[u8]) -> AdminResult {
 
 /// Makes the node with the longest log begin a new history, and responds when there is a leader again.
 pub(super) async fn recover(host: &Host, body: &[u8]) -> AdminResult {
-    let Recover { force } = read_body(body)?;
+    let Forced { force } = read_body(body)?;
     let state = state_of(host)?;
     if state.leader.is_some() || state.has_majority_of_votes() {
         return Err(rejection(409, "the cluster has a majority: there is nothing to recover"));
@@ -102,7 +95,6 @@ pub(super) async fn recover(host: &Host, body: &[u8]) -> AdminResult {
     if !wait_until(TIMEOUT, || host.cluster_state().is_some_and(|it| it.leader.is_some())).await {
         return Err(rejection(504, format!("node {node} does not lead yet: its log says why")));
     }
-    // A cluster with older rules has no epochs, so this may time out.
     wait_until(PROMOTION_TIMEOUT, || last_promotion() != before).await;
     Ok(object(|json| {
         json.number_field("node", node);

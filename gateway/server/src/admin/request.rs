@@ -168,6 +168,14 @@ pub(super) fn list(items: impl FnOnce(&mut Json)) -> String {
     Json::list(TimeUnit::Millisecond, items)
 }
 
+/// Returns a JSON array with one object for each item.
+pub(super) fn objects<T>(
+    items: impl IntoIterator<Item = T>,
+    fields: impl FnMut(&mut Json, T),
+) -> String {
+    Json::objects(TimeUnit::Millisecond, items, fields)
+}
+
 /// A request that waits for its command.
 struct PendingAdminRequest(oneshot::Sender<Result<u64, ApiError>>);
 

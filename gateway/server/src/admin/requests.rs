@@ -5,7 +5,7 @@ use std::sync::Arc;
 use gateway_core::error::ApiError;
 use gateway_core::request_log::RequestLog;
 
-use super::request::{Admin, AdminResult, list, object, rejection};
+use super::request::{Admin, AdminResult, object, objects, rejection};
 
 impl Admin<'_> {
     fn request_log(&self) -> Result<&Arc<RequestLog>, ApiError> {
@@ -24,15 +24,11 @@ impl Admin<'_> {
 
     pub(super) fn problems(&self) -> AdminResult {
         let problems = self.request_log()?.problems(&self.core()?.views);
-        Ok(list(|json| {
-            for problem in &problems {
-                json.object(|json| {
-                    json.text_field("kind", problem.kind);
-                    json.text_field("text", &problem.text);
-                    json.number_field("count", problem.count);
-                    json.text_field("advice", &problem.advice);
-                });
-            }
+        Ok(objects(&problems, |json, problem| {
+            json.text_field("kind", problem.kind);
+            json.text_field("text", &problem.text);
+            json.number_field("count", problem.count);
+            json.text_field("advice", &problem.advice);
         }))
     }
 }

@@ -4,11 +4,11 @@ use std::sync::Arc;
 
 use gateway_core::error::ApiError;
 use gateway_core::state::checkpoints::Checkpoint;
-use protocol::command::MassCancel;
-use protocol::{AccountId, Command, Envelope, InstrumentId, MassCancelCause, RejectReason};
+use protocol::{AccountId, Command, InstrumentId, RejectReason};
 use tracing::warn;
 
 use super::checkpoints::no_such;
+use super::orders::mass_cancel;
 use super::request::{Admin, AdminResult, object, send};
 
 /// The maximum number of commands in flight.
@@ -62,7 +62,6 @@ impl Admin<'_> {
 
     async fn run_revert(&self, name: &str) -> AdminResult {
         let checkpoint = self.core()?.checkpoints.get(name).cloned().ok_or_else(no_such)?;
-        self.check_upgraded()?;
         let Outcome { transfers, left, rejected, .. } = self.restore(&checkpoint).await?;
         if let Some(first) = left.first() {
             warn!(
@@ -87,12 +86,7 @@ impl Admin<'_> {
 
     /// Errors: nothing was changed.
     async fn restore(&self, checkpoint: &Checkpoint) -> Result<Outcome, ApiError> {
-        let everything = Command::from(MassCancel {
-            envelope: Envelope::INTERNAL,
-            account: AccountId::NONE,
-            instrument: InstrumentId::NONE,
-            cause: MassCancelCause::Administrator,
-        });
+        let everything = Command::from(mass_cancel(AccountId::NONE, InstrumentId::NONE));
         let mut outcome = Outcome::default();
         match self.submit(everything.clone()).await {
             Err(error) if error.code == OUTCOME_UNKNOWN => outcome.fail(&everything, &error),

@@ -1,15 +1,17 @@
 //! Admin routes for risk limits and kill switches.
 
+use accounts::Account;
 use gateway_core::error::ApiError;
 use gateway_core::exchange_info::shape::decimal_text;
 use gateway_core::json::Json;
 use gateway_core::state::Views;
+use marketdata::Instrument;
 use protocol::command::{AccountName, RiskLimits, SetKillSwitch, SetRiskLimits};
 use protocol::instrument::Symbol;
 use protocol::{AccountId, Envelope, InstrumentId};
 use serde::Deserialize;
 
-use super::request::{Admin, AdminResult, amount, decimal, find, find_instrument, list, object};
+use super::request::{Admin, AdminResult, amount, decimal, find, find_instrument, object, objects};
 
 /// An omitted field means no limit.
 #[derive(Deserialize)]
@@ -56,14 +58,18 @@ impl Entry {
     fn of(views: &Views, account: Option<&str>, symbol: Option<&str>) -> Result<Entry, ApiError> {
         let account = account.map(|name| find(views, name)).transpose()?;
         let instrument = symbol.map(|symbol| find_instrument(views, symbol)).transpose()?;
-        Ok(Entry {
+        Ok(Entry::new(account, instrument))
+    }
+
+    fn new(account: Option<&Account>, instrument: Option<&Instrument>) -> Entry {
+        Entry {
             account: account.map_or(AccountName::EMPTY, |it| it.name),
             symbol: instrument.map_or(Symbol::EMPTY, |it| it.definition.symbol),
             ids: (
                 account.map_or(AccountId::NONE, |it| it.id),
                 instrument.map_or(InstrumentId::NONE, |it| it.id),
             ),
-        })
+        }
     }
 }
 
@@ -82,24 +88,11 @@ fn write_limits(json: &mut Json, entry: &Entry, limits: &RiskLimits) {
 
 impl Admin<'_> {
     pub(super) fn risk(&self) -> AdminResult {
-        let core = self.core()?;
-        Ok(list(|json| {
-            for (account, instrument, limits) in core.views.controls.risk() {
-                let entry = Entry {
-                    account: core
-                        .views
-                        .accounts
-                        .account(account)
-                        .map_or(AccountName::EMPTY, |it| it.name),
-                    symbol: core
-                        .views
-                        .market
-                        .any_instrument(instrument)
-                        .map_or(Symbol::EMPTY, |it| it.definition.symbol),
-                    ids: (account, instrument),
-                };
-                json.object(|json| write_limits(json, &entry, limits));
-            }
+        let views = &self.core()?.views;
+        Ok(objects(views.controls.risk(), |json, (account, instrument, limits)| {
+            let account = views.accounts.account(account);
+            let entry = Entry::new(account, views.market.any_instrument(instrument));
+            write_limits(json, &entry, limits);
         }))
     }
 

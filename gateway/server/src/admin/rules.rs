@@ -11,8 +11,8 @@ use gateway_core::json::Json;
 use protocol::calendar::{Closure, TradingCalendar};
 use protocol::command::{Calendar, CalendarEntry, SetTradingRules, TradingRules};
 use protocol::date::day_text;
-use protocol::rules::{RULES_STOCK_EXCHANGE, RULES_STOCK_OPERATIONS, RULES_TRADING_DAYS};
-use protocol::{Command, Envelope, Price};
+use protocol::instrument::InstrumentDefinition;
+use protocol::{Command, Envelope};
 use serde::Deserialize;
 
 use super::request::{Admin, AdminResult, decimal, find_instrument, object, rejection};
@@ -35,37 +35,25 @@ struct NewRules {
 
 impl NewRules {
     fn apply_to(self, current: &TradingRules) -> Result<TradingRules, ApiError> {
-        let units = |name: &str, requested: Option<String>, current: u64| match requested {
-            Some(text) => decimal(name, &text),
-            None => Ok(current),
-        };
-        let external = current.external_reference.0;
-        Ok(TradingRules {
-            bid_limit_up: units("bidLimitMultUp", self.bid_limit_mult_up, current.bid_limit_up)?,
-            bid_limit_down: units(
-                "bidLimitMultDown",
-                self.bid_limit_mult_down,
-                current.bid_limit_down,
-            )?,
-            ask_limit_up: units("askLimitMultUp", self.ask_limit_mult_up, current.ask_limit_up)?,
-            ask_limit_down: units(
-                "askLimitMultDown",
-                self.ask_limit_mult_down,
-                current.ask_limit_down,
-            )?,
-            external_reference: Price(units("referencePrice", self.reference_price, external)?),
-            bucket_width_ms: self.bucket_width_ms.unwrap_or(current.bucket_width_ms),
-            bucket_count: self.bucket_count.unwrap_or(current.bucket_count),
-            volatility_band: units(
-                "volatilityBand",
-                self.volatility_band,
-                current.volatility_band,
-            )?,
-            volatility_minutes: self.volatility_minutes.unwrap_or(current.volatility_minutes),
-            volatility_auction_s: self
-                .volatility_auction_seconds
-                .unwrap_or(current.volatility_auction_s),
-        })
+        let mut rules = *current;
+        for (name, text, units) in [
+            ("bidLimitMultUp", self.bid_limit_mult_up, &mut rules.bid_limit_up),
+            ("bidLimitMultDown", self.bid_limit_mult_down, &mut rules.bid_limit_down),
+            ("askLimitMultUp", self.ask_limit_mult_up, &mut rules.ask_limit_up),
+            ("askLimitMultDown", self.ask_limit_mult_down, &mut rules.ask_limit_down),
+            ("referencePrice", self.reference_price, &mut rules.external_reference.0),
+            ("volatilityBand", self.volatility_band, &mut rules.volatility_band),
+        ] {
+            if let Some(text) = text {
+                *units = decimal(name, &text)?;
+            }
+        }
+        rules.bucket_width_ms = self.bucket_width_ms.unwrap_or(rules.bucket_width_ms);
+        rules.bucket_count = self.bucket_count.unwrap_or(rules.bucket_count);
+        rules.volatility_minutes = self.volatility_minutes.unwrap_or(rules.volatility_minutes);
+        rules.volatility_auction_s =
+            self.volatility_auction_seconds.unwrap_or(rules.volatility_auction_s);
+        Ok(rules)
     }
 }
 
@@ -115,10 +103,18 @@ struct NewEntry {
 }
 
 impl NewCalendar {
-    fn schedule(&self, current: &Schedule) -> Result<Schedule, ApiError> {
+    fn schedule(
+        &self,
+        current: &Schedule,
+        definition: &InstrumentDefinition,
+    ) -> Result<Schedule, ApiError> {
         let calendar = self.calendar()?;
-        let has_trading_days =
-            self.trading_days.unwrap_or(current.has_trading_days && calendar.has_day_ends());
+        let unstated = if current.calendar.has_day_ends() {
+            current.has_trading_days && calendar.has_day_ends()
+        } else {
+            Schedule::usual(calendar, definition).has_trading_days
+        };
+        let has_trading_days = self.trading_days.unwrap_or(unstated);
         let price_limit = match &self.daily_price_limit {
             Some(text) => decimal("dailyPriceLimit", text)?.try_into().unwrap_or(u32::MAX),
             None if has_trading_days => current.price_limit,
@@ -231,23 +227,9 @@ impl Admin<'_> {
             Some(core.views.controls.calendar(instrument.id)),
             instrument.day.as_ref(),
         );
-        let wanted = requested.schedule(&current)?;
+        let wanted = requested.schedule(&current, &instrument.definition)?;
         let enters_phase = wanted.enters_phase(instrument.definition.status, &current);
-        let rules = core.views.controls.rules_version;
-        let too_new = |what| rejection(409, format!("{what}: upgrade all nodes first"));
-        if wanted.calendar.has_nyse_holidays() && rules < RULES_STOCK_OPERATIONS {
-            return Err(too_new("holiday rules need outcry 0.10"));
-        }
-        match wanted.command(instrument.definition.symbol, enters_phase) {
-            Command::SetTradingDays(_) if rules < RULES_TRADING_DAYS => {
-                Err(too_new("trading days need outcry 0.9"))
-            }
-            Command::SetTradingCalendar(set) if rules < RULES_STOCK_EXCHANGE => {
-                let older = set.for_older_rules().map(Command::from);
-                older.ok_or_else(|| too_new("a time zone and holidays need outcry 0.8"))
-            }
-            command => Ok(command),
-        }
+        Ok(wanted.command(instrument.definition.symbol, enters_phase))
     }
 }
 
@@ -282,6 +264,8 @@ fn write_calendar(json: &mut Json, calendar: &TradingCalendar) {
 
 #[cfg(test)]
 mod tests {
+    use protocol::Price;
+
     use super::*;
 
     #[test]

@@ -7,7 +7,6 @@ use gateway_core::state::Views;
 use gateway_core::state::lending::{BORROW_FEE_MAX, UNLIMITED, borrowable_text};
 use marketdata::Instrument;
 use protocol::command::AccountName;
-use protocol::rules::RULES_SHORT_SALES;
 use protocol::short_sales::{RecallShares, SetLendingTerms, SetMarginRates};
 use protocol::{Envelope, OrderId, Quantity, RejectReason, SCALE};
 use serde::Deserialize;
@@ -61,7 +60,6 @@ impl Admin<'_> {
         if !rates.is_valid() {
             return Err(rejection(400, "initial: must be above 0"));
         }
-        self.check_short_sales_are_known()?;
         self.ensure(SetMarginRates { envelope: Envelope::INTERNAL, rates }).await?;
         self.margin_rates()
     }
@@ -94,7 +92,6 @@ impl Admin<'_> {
         if let Some(text) = &requested.borrowable {
             command.terms.borrowable = borrowable(text)?;
         }
-        self.check_short_sales_are_known()?;
         self.ensure(command).await?;
         self.lending(symbol)
     }
@@ -111,7 +108,6 @@ impl Admin<'_> {
             Some(name) => find(&self.core()?.views, name)?.name,
             None => AccountName::EMPTY,
         };
-        self.check_short_sales_are_known()?;
         let recall = RecallShares { envelope: Envelope::INTERNAL, symbol, account, quantity };
         match self.submit(recall).await {
             Ok(_) => self.lending(symbol.as_str()),
@@ -121,14 +117,6 @@ impl Admin<'_> {
             }
             Err(_) => Err(rejection(409, format!("{account} has not borrowed {symbol}"))),
         }
-    }
-
-    /// Errors: some node of the cluster could not execute these commands.
-    pub(super) fn check_short_sales_are_known(&self) -> Result<(), ApiError> {
-        if self.core()?.views.controls.rules_version < RULES_SHORT_SALES {
-            return Err(rejection(409, "short sales need outcry 0.11: upgrade all nodes first"));
-        }
-        Ok(())
     }
 }
 

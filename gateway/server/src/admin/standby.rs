@@ -12,11 +12,12 @@ use status::{Promotion, SiteState, StandbyState, Takeover};
 
 use super::request::{Admin, AdminResult, object, rejection};
 
+/// The body of a promotion or a recovery.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Promote {
+pub(super) struct Forced {
     #[serde(default)]
-    force: bool,
+    pub(super) force: bool,
 }
 
 fn site_of(host: &Host) -> Result<&dyn SiteControl, ApiError> {
@@ -33,7 +34,7 @@ impl Admin<'_> {
 
     /// Responds when the promotion is in the log. A standby then restarts as the primary.
     pub(super) async fn promote(&self) -> AdminResult {
-        let Promote { force } = self.read()?;
+        let Forced { force } = self.read()?;
         let host = Arc::clone(&self.gateway.host);
         let promote = move || {
             let site = site_of(&host)?;
@@ -50,9 +51,7 @@ pub(crate) fn write_site(state: &SiteState, json: &mut Json) {
     json.number_field("sequence", state.sequence);
     json.number_field("lagMaxMs", state.lag_max.as_millis() as u64);
     json.flag_field("isSplit", state.is_split);
-    json.array_field("standbys", |json| {
-        state.all_standbys().for_each(|standby| json.object(|json| write_standby(standby, json)));
-    });
+    json.objects_field("standbys", state.all_standbys(), write_standby);
     if let Some(promotion) = &state.promotion {
         json.object_field("promotion", |json| write_promotion(promotion, json));
     }
@@ -71,7 +70,7 @@ pub(crate) fn write_site(state: &SiteState, json: &mut Json) {
     json.array_field("problems", |json| state.problems().iter().for_each(|text| json.text(text)));
 }
 
-fn write_standby(standby: &StandbyState, json: &mut Json) {
+fn write_standby(json: &mut Json, standby: &StandbyState) {
     json.text_field("id", &format!("{:016x}", standby.id));
     json.text_field("state", standby.state.as_str());
     if let Some(address) = &standby.address {

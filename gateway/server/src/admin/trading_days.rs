@@ -1,21 +1,19 @@
 //! Admin routes for instruments that have trading days: the phase, the end of a halt, the last close, and the end of
 //! the day.
 
+use accounts::Order;
 use gateway_core::calendar::{DATE_ALLOWED, parse_date, parse_status, settable_words};
 use gateway_core::error::ApiError;
-use protocol::command::MassCancel;
 use protocol::date::day_text;
 use protocol::instrument::Symbol;
-use protocol::rules::RULES_STOCK_OPERATIONS;
 use protocol::trading_day::{EndTradingDay, LiftHalt, SetLastClose, SetPhase};
-use protocol::{AccountId, Envelope, InstrumentId, InstrumentStatus, MassCancelCause, Price};
+use protocol::{AccountId, Envelope, InstrumentId, InstrumentStatus, Price, Side};
 use serde::Deserialize;
 
+use super::orders::mass_cancel;
 use super::request::{Admin, AdminResult, decimal, find_instrument, object, rejection};
 
 const ADVICE: &str = "set trading_days = true in the calendar";
-const OLD_ORDERS: &str = "open orders keep their prices, stop prices and quantities, which are wrong after a split: \
-                          repeat this request with \"cancelOrders\": true to cancel them";
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -27,8 +25,8 @@ struct NewPhase {
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 struct NewClose {
     price: String,
-    #[serde(default)]
-    cancel_orders: bool,
+    /// Required if open orders cross the price.
+    cancel_orders: Option<bool>,
 }
 
 #[derive(Deserialize)]
@@ -46,6 +44,7 @@ impl Admin<'_> {
         let phase = phase.ok_or_else(|| {
             rejection(400, format!("phase: one of {}", settable_words().replace("HALT, ", "")))
         })?;
+        self.catch_up_prices(Some(symbol)).await?;
         let (symbol, _) = self.trading_date(Some(symbol))?;
         self.execute(SetPhase { envelope: Envelope::INTERNAL, symbol, phase }).await
     }
@@ -62,19 +61,16 @@ impl Admin<'_> {
             return Err(rejection(400, "price: must be above 0"));
         }
         let (symbol, _) = self.trading_date(Some(symbol))?;
-        if self.core()?.views.controls.rules_version < RULES_STOCK_OPERATIONS {
-            return Err(rejection(409, "this needs outcry 0.10: upgrade all nodes first"));
-        }
         let envelope = Envelope::INTERNAL;
         let instrument = find_instrument(&self.core()?.views, symbol.as_str())?.id;
         let set = SetLastClose { envelope, symbol, price };
         let mut canceled = 0;
-        if requested.cancel_orders {
-            let cause = MassCancelCause::Administrator;
-            canceled = self
-                .submit(MassCancel { envelope, account: AccountId::NONE, instrument, cause })
-                .await?;
-            // The request may repeat one that has warned of these orders.
+        if requested.cancel_orders.is_none() {
+            self.check_crossing_orders(instrument, price)?;
+        }
+        if requested.cancel_orders == Some(true) {
+            canceled = self.submit(mass_cancel(AccountId::NONE, instrument)).await?;
+            // An earlier request may have set this price, and kept the orders.
             self.ensure(set).await?;
         } else {
             self.submit(set).await?;
@@ -83,10 +79,31 @@ impl Admin<'_> {
         Ok(object(|json| {
             json.number_field("canceled", canceled);
             json.number_field("openOrders", open);
-            if open > 0 {
-                json.text_field("warning", OLD_ORDERS);
-            }
         }))
+    }
+
+    /// After a split, orders at the old prices would trade or trigger at once.
+    fn check_crossing_orders(
+        &self,
+        instrument: InstrumentId,
+        close: Price,
+    ) -> Result<(), ApiError> {
+        let core = self.core()?;
+        let accounts = &core.views.accounts;
+        let activities = accounts.iter().filter_map(|account| account.on(instrument));
+        let open =
+            activities.flat_map(|activity| activity.open()).filter_map(|id| accounts.order(id));
+        let count = open.filter(|order| crosses(order, close)).count();
+        if count == 0 {
+            return Ok(());
+        }
+        Err(rejection(
+            409,
+            format!(
+                "open orders would trade or trigger at this price ({count}): add \"cancelOrders\": true to cancel all \
+                 orders of the symbol, or false to keep them"
+            ),
+        ))
     }
 
     fn open_orders(&self, instrument: InstrumentId) -> Result<u64, ApiError> {
@@ -103,6 +120,7 @@ impl Admin<'_> {
                 .ok_or_else(|| rejection(400, format!("date: {DATE_ALLOWED}")))?
                 .into();
         }
+        self.catch_up_prices(requested.symbol.as_deref()).await?;
         let had_begun = self.has_begun(symbol, date)?;
         self.execute(EndTradingDay { envelope: Envelope::INTERNAL, symbol, date }).await?;
         let (_, next) = self.trading_date(requested.symbol.as_deref())?;
@@ -142,4 +160,18 @@ impl Admin<'_> {
             .ok_or_else(|| rejection(409, format!("{symbol} has no trading days: {ADVICE}")))?;
         Ok((instrument.definition.symbol, day.date))
     }
+}
+
+/// Whether this price triggers an open order, or is better than its limit.
+fn crosses(order: &Order, price: Price) -> bool {
+    if order.kind.is_contingent() && order.working.is_none() {
+        // The views do not know the price that a trailing stop has reached.
+        if order.is_trailing() {
+            return true;
+        }
+        let rises = order.kind.fires_on_rise(order.side);
+        return if rises { price >= order.stop_price } else { price <= order.stop_price };
+    }
+    let limit = if order.pegged_price.is_zero() { order.price } else { order.pegged_price };
+    !limit.is_zero() && if order.side == Side::Buy { price < limit } else { price > limit }
 }

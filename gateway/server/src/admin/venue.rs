@@ -6,14 +6,14 @@ use gateway_core::json::Json;
 use protocol::command::{SetInstrumentStatus, SkipOrderIds};
 use protocol::futures::ALGO_ID_BASE;
 use protocol::instrument::Symbol;
-use protocol::rules::{RULES_STRICT_FUTURES, SKIPPED_ORDER_ID_MAX};
+use protocol::rules::SKIPPED_ORDER_ID_MAX;
 use protocol::trading_day::SetPhase;
 use protocol::{Envelope, InstrumentStatus, OrderId};
 use serde::Deserialize;
 use status::{EnginePlacement, WaitStrategy};
 
 use super::futures::write_contract;
-use super::request::{Admin, AdminResult, list, object, rejection};
+use super::request::{Admin, AdminResult, object, objects, rejection};
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -84,29 +84,25 @@ impl Admin<'_> {
         let now = crate::generated_markets::now(&core);
         // On recorded time it could be a price that has not been played yet.
         let is_generating = self.gateway.options.plays_generated_markets;
-        Ok(list(|json| {
-            for instrument in core.views.market.all_instruments() {
-                json.object(|json| {
-                    json.text_field("symbol", instrument.definition.symbol.as_str());
-                    json.text_field("status", instrument.definition.status.as_str());
-                    if !core.views.controls.calendar(instrument.id).used_entries().is_empty() {
-                        json.flag_field("hasCalendar", true);
-                    }
-                    if instrument.is_stock() && instrument.contract.is_none() {
-                        json.flag_field("isStock", true);
-                    }
-                    if instrument.is_delisted {
-                        json.flag_field("isDelisted", true);
-                    }
-                    if let Some(day) = &instrument.day {
-                        write_trading_day(json, day);
-                    }
-                    if let Some(path) = instrument.price_path().filter(|_| is_generating) {
-                        json.decimal_field("generatedPrice", path.price(now));
-                    }
-                    write_contract(json, instrument);
-                });
+        Ok(objects(core.views.market.all_instruments(), |json, instrument| {
+            json.text_field("symbol", instrument.definition.symbol.as_str());
+            json.text_field("status", instrument.definition.status.as_str());
+            if !core.views.controls.calendar(instrument.id).used_entries().is_empty() {
+                json.flag_field("hasCalendar", true);
             }
+            if instrument.is_stock() && instrument.contract.is_none() {
+                json.flag_field("isStock", true);
+            }
+            if instrument.is_delisted {
+                json.flag_field("isDelisted", true);
+            }
+            if let Some(day) = &instrument.day {
+                write_trading_day(json, day);
+            }
+            if let Some(path) = instrument.price_path().filter(|_| is_generating) {
+                json.decimal_field("generatedPrice", path.price(now));
+            }
+            write_contract(json, instrument);
         }))
     }
 
@@ -114,6 +110,7 @@ impl Admin<'_> {
         let requested: NewStatus = self.read()?;
         let status = InstrumentStatus::parse(&requested.status)
             .ok_or_else(|| rejection(400, format!("status: one of {}", settable_words())))?;
+        self.catch_up_prices(Some(symbol)).await?;
         let symbol = Symbol::new(symbol).map_err(|_| rejection(404, "no such symbol"))?;
         let envelope = Envelope::INTERNAL;
         let is_closing = !status.accepts_orders() && status != InstrumentStatus::Halt;
@@ -138,13 +135,9 @@ impl Admin<'_> {
 
     pub(super) fn bans(&self) -> String {
         let core = self.gateway.views();
-        list(|json| {
-            for (client, until) in core.shared.limits().bans(core.now()) {
-                json.object(|json| {
-                    json.text_field("client", &client.to_string());
-                    json.time_field("until", until);
-                });
-            }
+        objects(core.shared.limits().bans(core.now()), |json, (client, until)| {
+            json.text_field("client", &client.to_string());
+            json.time_field("until", until);
         })
     }
 
@@ -168,16 +161,7 @@ impl Admin<'_> {
         // An audit trail is found by either kind of id, so orders stay away from the ids of algo orders.
         let next =
             if next.0 > ALGO_ID_BASE.0 / 2 { next.max(OrderId(2 * ALGO_ID_BASE.0)) } else { next };
-        self.check_upgraded()?;
         self.ensure(SkipOrderIds { envelope: Envelope::INTERNAL, next }).await?;
         Ok("{}".to_owned())
-    }
-
-    /// Older nodes of a cluster cannot read the commands of rules version 11.
-    pub(super) fn check_upgraded(&self) -> Result<(), ApiError> {
-        let is_upgraded = self.core()?.views.controls.rules_version >= RULES_STRICT_FUTURES;
-        is_upgraded
-            .then_some(())
-            .ok_or_else(|| rejection(409, "upgrade all nodes of the cluster first"))
     }
 }

@@ -5,18 +5,17 @@ use std::time::Duration;
 
 use axum::http::Method;
 use gateway_core::error::{self, ApiError};
-use serde::Deserialize;
 
-use super::request::{Admin, AdminResult, find, list, rejection};
+use super::cluster::{OneNode, wait_until};
+use super::request::{Admin, AdminResult, find, objects, rejection};
 
 /// The timeout for the parent process to kill a node.
 const KILL_TIMEOUT: Duration = Duration::from_secs(2);
-const POLL_INTERVAL: Duration = Duration::from_millis(1);
 
 /// Errors: the web UI's token does not allow this route.
 pub(super) fn check(method: &Method, path: &[&str]) -> Result<(), ApiError> {
     let is_open = match (method.as_str(), path) {
-        (_, ["faults", ..]) | ("GET", ["lanes" | "requests" | "problems"]) => true,
+        (_, ["faults", ..]) | ("GET", ["lanes" | "requests" | "problems" | "reasons"]) => true,
         ("GET" | "POST", ["clock"]) => true,
         ("GET", [name]) => {
             ["state", "accounts", "instruments", "cluster", "refusals", "latency"].contains(name)
@@ -38,12 +37,6 @@ pub(super) fn check(method: &Method, path: &[&str]) -> Result<(), ApiError> {
     is_open.then_some(()).ok_or_else(|| rejection(403, text))
 }
 
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Victim {
-    node: u32,
-}
-
 impl Admin<'_> {
     /// Lists the recent rejections, newest first.
     pub(super) fn rejections(&self) -> AdminResult {
@@ -52,10 +45,9 @@ impl Admin<'_> {
         let account = self.query_param("account")?;
         let account = account.map(|name| find(&core.views, &name).map(|it| it.id)).transpose()?;
         let accounts = &core.views.accounts;
-        Ok(list(|json| {
-            for rejection in core.shared.console.rejections.lock().newest(account) {
-                json.object(|json| error::rejection(json, rejection, accounts));
-            }
+        let rejections = core.shared.console.rejections.lock();
+        Ok(objects(rejections.newest(account), |json, rejection| {
+            error::rejection(json, rejection, accounts)
         }))
     }
 
@@ -67,7 +59,7 @@ impl Admin<'_> {
                 "only nodes of `outcry cluster --demo` are killed on request",
             ));
         }
-        let Victim { node } = self.read()?;
+        let OneNode { node } = self.read()?;
         let state = || self.gateway.host.cluster_state();
         let is_up = || {
             let members = state().map(|it| it.members).unwrap_or_default();
@@ -77,14 +69,11 @@ impl Admin<'_> {
             return Err(rejection(409, format!("node {node} does not run")));
         }
         self.gateway.doomed.store(node, Ordering::Release);
-        let down = async {
-            while is_up() {
-                tokio::time::sleep(POLL_INTERVAL).await;
-            }
-        };
-        let down = tokio::time::timeout(KILL_TIMEOUT, down).await;
+        let is_down = wait_until(KILL_TIMEOUT, || !is_up()).await;
         self.gateway.doomed.store(0, Ordering::Release);
-        down.map_err(|_| rejection(409, format!("node {node} still runs: was its parent ended?")))?;
+        if !is_down {
+            return Err(rejection(409, format!("node {node} still runs: was its parent ended?")));
+        }
         self.cluster()
     }
 }

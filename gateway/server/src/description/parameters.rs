@@ -22,6 +22,22 @@ impl fmt::Display for Schema {
     }
 }
 
+/// The schemas of the parameters that also exist with prefixes, such as `price`, `abovePrice` and `pendingStopPrice`.
+const ENDINGS: [(&str, &str); 12] = [
+    ("ClientOrderId", "ClientOrderId"),
+    ("StrategyId", "Id"),
+    ("StrategyType", "StrategyType"),
+    ("PegOffsetValue", "PegLevel"),
+    ("PegOffsetType", "PegOffsetType"),
+    ("PegPriceType", "PegPriceType"),
+    ("Price", "Price"),
+    ("Quantity", "Quantity"),
+    ("IcebergQty", "Quantity"),
+    ("QuoteNotionalLimit", "Quantity"),
+    ("TimeInForce", "TimeInForce"),
+    ("TrailingDelta", "TrailingDelta"),
+];
+
 /// Returns the schema of a parameter of spot.
 pub(super) fn spot(method: Method, name: &str) -> Option<Schema> {
     let schema = match name {
@@ -45,32 +61,12 @@ pub(super) fn spot(method: Method, name: &str) -> Option<Schema> {
         "customerAccount" => Inline("{ type: string, maxLength: 48 }"),
         "cancelReplaceMode" => Named("CancelReplaceMode"),
         "cancelRestrictions" => Named("CancelRestrictions"),
-        "newClientOrderId"
-        | "cancelNewClientOrderId"
-        | "listClientOrderId"
-        | "limitClientOrderId"
-        | "stopClientOrderId"
-        | "aboveClientOrderId"
-        | "belowClientOrderId"
-        | "workingClientOrderId"
-        | "pendingClientOrderId"
-        | "pendingAboveClientOrderId"
-        | "pendingBelowClientOrderId" => Named("ClientOrderId"),
         "origClientOrderId" | "cancelOrigClientOrderId" => Named("ExistingClientOrderId"),
         "showPermissionSets" | "computeCommissionRates" | "omitZeroBalances" => Named("Flag"),
         "fromId"
-        | "strategyId"
         | "orderId"
         | "cancelOrderId"
         | "fromExecutionId"
-        | "limitStrategyId"
-        | "stopStrategyId"
-        | "aboveStrategyId"
-        | "belowStrategyId"
-        | "workingStrategyId"
-        | "pendingStrategyId"
-        | "pendingAboveStrategyId"
-        | "pendingBelowStrategyId"
         | "orderListId"
         | "preventedMatchId"
         | "fromPreventedMatchId"
@@ -80,97 +76,24 @@ pub(super) fn spot(method: Method, name: &str) -> Option<Schema> {
         "orderRateLimitExceededMode" => Named("OrderLimitMode"),
         "aboveType" | "belowType" | "workingType" | "pendingType" | "pendingAboveType"
         | "pendingBelowType" => Named("OrderType"),
-        "pegOffsetValue"
-        | "abovePegOffsetValue"
-        | "belowPegOffsetValue"
-        | "workingPegOffsetValue"
-        | "pendingPegOffsetValue"
-        | "pendingAbovePegOffsetValue"
-        | "pendingBelowPegOffsetValue" => Named("PegLevel"),
-        "pegOffsetType"
-        | "abovePegOffsetType"
-        | "belowPegOffsetType"
-        | "workingPegOffsetType"
-        | "pendingPegOffsetType"
-        | "pendingAbovePegOffsetType"
-        | "pendingBelowPegOffsetType" => Named("PegOffsetType"),
-        "pegPriceType"
-        | "abovePegPriceType"
-        | "belowPegPriceType"
-        | "workingPegPriceType"
-        | "pendingPegPriceType"
-        | "pendingAbovePegPriceType"
-        | "pendingBelowPegPriceType" => Named("PegPriceType"),
         "permissions" => Named("Permissions"),
-        "price"
-        | "stopPrice"
-        | "stopLimitPrice"
-        | "abovePrice"
-        | "aboveStopPrice"
-        | "belowPrice"
-        | "belowStopPrice"
-        | "workingPrice"
-        | "pendingPrice"
-        | "pendingStopPrice"
-        | "pendingAbovePrice"
-        | "pendingAboveStopPrice"
-        | "pendingBelowPrice"
-        | "pendingBelowStopPrice" => Named("Price"),
-        "quantity"
-        | "quoteOrderQty"
-        | "icebergQty"
-        | "quoteNotionalLimit"
-        | "newQty"
-        | "limitIcebergQty"
-        | "stopIcebergQty"
-        | "aboveQuoteNotionalLimit"
-        | "belowQuoteNotionalLimit"
-        | "aboveIcebergQty"
-        | "belowIcebergQty"
-        | "workingQuantity"
-        | "pendingQuantity"
-        | "pendingQuoteNotionalLimit"
-        | "workingIcebergQty"
-        | "workingQuoteNotionalLimit"
-        | "pendingIcebergQty"
-        | "pendingAboveQuoteNotionalLimit"
-        | "pendingBelowQuoteNotionalLimit"
-        | "pendingAboveIcebergQty"
-        | "pendingBelowIcebergQty" => Named("Quantity"),
+        "quoteOrderQty" | "newQty" => Named("Quantity"),
         "newOrderRespType" => Named("ResponseType"),
         "side" | "workingSide" | "pendingSide" => Named("Side"),
         "selfTradePreventionMode" => Named("StpMode"),
-        "strategyType"
-        | "limitStrategyType"
-        | "stopStrategyType"
-        | "aboveStrategyType"
-        | "belowStrategyType"
-        | "workingStrategyType"
-        | "pendingStrategyType"
-        | "pendingAboveStrategyType"
-        | "pendingBelowStrategyType" => Named("StrategyType"),
         "symbol" => Named("Symbol"),
         "symbolStatus" => Named("SymbolStatus"),
         "symbols" => Named("Symbols"),
         "apiKey" | "venue" | "market" | "depth" => Named("Text"),
         "type" => Named("TickerType"),
         "startTime" | "endTime" => Named("Time"),
-        "stopLimitTimeInForce"
-        | "aboveTimeInForce"
-        | "belowTimeInForce"
-        | "workingTimeInForce"
-        | "pendingTimeInForce"
-        | "pendingAboveTimeInForce"
-        | "pendingBelowTimeInForce" => Named("TimeInForce"),
         "timeZone" => Named("TimeZone"),
-        "trailingDelta"
-        | "aboveTrailingDelta"
-        | "belowTrailingDelta"
-        | "pendingTrailingDelta"
-        | "pendingAboveTrailingDelta"
-        | "pendingBelowTrailingDelta" => Named("TrailingDelta"),
         "windowSize" => Named("WindowSize"),
-        _ => return None,
+        _ => {
+            let fits = |ending: &str| name.ends_with(ending) || name.eq_ignore_ascii_case(ending);
+            let (_, schema) = ENDINGS.iter().find(|(ending, _)| fits(ending))?;
+            Named(schema)
+        }
     };
     Some(schema)
 }

@@ -72,6 +72,8 @@ const FILES: &[(&str, &str, &[u8])] = files![
     "main.js" SCRIPT,
     "market.js" SCRIPT,
     "net.js" SCRIPT,
+    "nodes.js" SCRIPT,
+    "unconfirmed.js" SCRIPT,
     "order-table.js" SCRIPT,
     "order-text.js" SCRIPT,
     "orders.js" SCRIPT,

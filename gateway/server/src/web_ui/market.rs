@@ -12,14 +12,10 @@ use protocol::{Amount, Side};
 const LEVELS: usize = 5;
 
 pub(super) fn rows(market: &Market, names: &BTreeMap<String, String>) -> String {
-    Json::list(TimeUnit::Millisecond, |json| {
-        for instrument in market.all_instruments() {
-            json.object(|json| {
-                write_row(instrument, json);
-                if let Some(name) = names.get(instrument.symbol()) {
-                    json.text_field("name", name);
-                }
-            });
+    Json::objects(TimeUnit::Millisecond, market.all_instruments(), |json, instrument| {
+        write_row(instrument, json);
+        if let Some(name) = names.get(instrument.symbol()) {
+            json.text_field("name", name);
         }
     })
 }

@@ -12,12 +12,12 @@ use axum::http::header::{
     CONTENT_TYPE, ETAG, HOST, IF_NONE_MATCH, REFERRER_POLICY, VARY, X_CONTENT_TYPE_OPTIONS,
 };
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode};
-use axum::response::Response;
+use axum::response::{IntoResponse, Response};
 use binance_api::Api;
 use binance_api::rest;
 use gateway_core::Gateway;
 use gateway_core::json::{Json, TimeUnit};
-use gateway_core::wire::http::{empty, error_response, json};
+use gateway_core::wire::http::{error_response, json};
 use gateway_core::wire::listener::Peer;
 use gateway_core::wire::origin::{allow_origin, check_web_ui_host, configured_origin};
 
@@ -60,15 +60,13 @@ pub(crate) async fn handle(spot: &Api, peer: &Peer, request: Request) -> Respons
 
 /// Lists the contracts with their stored symbols, which the futures API does not show.
 fn contracts(gateway: &Gateway) -> files::File {
-    let list = Json::list(TimeUnit::Millisecond, |json| {
-        for (instrument, contract) in gateway.views().views.market.contracts() {
-            json.object(|json| {
-                json.text_field("symbol", instrument.symbol());
-                json.text_field("name", contract.symbol());
-                json.text_field("wallet", instrument.definition.quote.as_str());
-                json.number_field("maxLeverage", u32::from(contract.definition.leverage_max()));
-            });
-        }
+    let core = gateway.views();
+    let contracts = core.views.market.contracts();
+    let list = Json::objects(TimeUnit::Millisecond, contracts, |json, (instrument, contract)| {
+        json.text_field("symbol", instrument.symbol());
+        json.text_field("name", contract.symbol());
+        json.text_field("wallet", instrument.definition.quote.as_str());
+        json.number_field("maxLeverage", u32::from(contract.definition.leverage_max()));
     });
     files::File::new("application/json", list.into())
 }
@@ -126,7 +124,7 @@ impl files::File {
     /// Returns the file, or 304 if the client has it cached.
     pub(crate) fn handle(&self, headers: &HeaderMap) -> Response {
         match is_cached(headers, &self.tag) {
-            true => empty(StatusCode::NOT_MODIFIED),
+            true => StatusCode::NOT_MODIFIED.into_response(),
             false => self.response(takes_gzip(headers)),
         }
     }

@@ -218,15 +218,12 @@ impl Watch {
         json.time_field("E", self.counted);
         json.number_field("sequence", sequence);
         json.array_field("executed", |json| self.counts.iter().for_each(|it| json.number(*it)));
-        json.array_field("statuses", |json| {
-            for NotTrading { symbol, status, opens } in &self.statuses {
-                json.object(|json| {
-                    json.text_field("symbol", symbol);
-                    json.text_field("status", status.as_str());
-                    if let Some(opens) = opens {
-                        json.text_field("opens", opens);
-                    }
-                });
+        json.objects_field("statuses", &self.statuses, |json, entry| {
+            let NotTrading { symbol, status, opens } = entry;
+            json.text_field("symbol", symbol);
+            json.text_field("status", status.as_str());
+            if let Some(opens) = opens {
+                json.text_field("opens", opens);
             }
         });
         write_engine_placement(json, self.engine.as_ref());
@@ -240,14 +237,10 @@ impl Watch {
         if options.kills_nodes {
             json.flag_field("kills", true);
         }
-        json.array_field("nodes", |json| {
-            for member in &cluster.members {
-                json.object(|json| self.write_node(json, member, cluster, &options.addresses));
-            }
+        json.objects_field("nodes", &cluster.members, |json, member| {
+            self.write_node(json, member, cluster, &options.addresses);
         });
-        json.array_field("changes", |json| {
-            self.changes.iter().for_each(|it| json.object(|json| it.write(json)));
-        });
+        json.objects_field("changes", &self.changes, |json, change| change.write(json));
     }
 
     fn write_node(

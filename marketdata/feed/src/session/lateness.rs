@@ -35,21 +35,26 @@ impl Connection {
             _ => return false,
         };
         let (Some(arrival), Some(source)) =
-            (self.lowest_lag.measure(now, event_ns), sources.get_mut(index))
+            (self.lowest_lag.measure(channel, now, event_ns), sources.get_mut(index))
         else {
             return false;
         };
+        let previous = source.arrival(channel);
         source.set_arrival(channel, arrival);
         let is_late = self.is_late(arrival);
         // The snapshot that follows a subscription may have the time of a quiet book's last change.
         let is_requested = !source.is_synced() || source.idle.is_suspected || source.overlaps;
         match item {
+            // A timestamp that may be wrong does not show that a late book has caught up.
+            Item::Depth(_) if arrival.is_ahead && source.is_late => {}
             Item::Depth(_) if !is_late => (source.on_time_ns, self.on_time_ns) = (now, now),
             Item::Depth(Depth { is_snapshot: true, .. }) if is_requested => {
                 if !source.is_synced() {
                     (source.is_late, self.late_ns) = (true, Some(now));
                 }
             }
+            // An update was not sent before its predecessor, so its timestamp is wrong. The next one decides.
+            Item::Depth(_) if event_ns < previous.event_ns => {}
             Item::Depth(_) => {
                 source.on_time_ns = 0;
                 self.late_since.get_or_insert(now);
@@ -114,7 +119,7 @@ impl Connection {
         channel: FeedChannel,
         now: u64,
     ) -> Option<FeedChannelChanged> {
-        let arrival @ Arrival { receive_ns, lag_ns, delay_ns } = source.arrival(channel);
+        let arrival @ Arrival { receive_ns, lag_ns, delay_ns, .. } = source.arrival(channel);
         // Trades may be rare, so they are judged by the data that shares their connection.
         let mark = source.arrival(FeedChannel::Mark);
         let is_recent =

@@ -6,7 +6,7 @@
 use super::sync::SyncContext;
 use crate::adapter::Sink;
 use crate::book::Book;
-use crate::message::{Depth, Item, ParsedMessage};
+use crate::message::ParsedMessage;
 use crate::source::{BufferedUpdate, Source};
 use crate::venue::{Continuity, LastUpdate};
 use protocol::feed::{FeedBookCommitted, FeedEvent};
@@ -65,7 +65,7 @@ impl SyncContext<'_> {
     fn offered_book(&mut self, source: &Source, update: u64) -> Option<(Book, Vec<(Side, u64)>)> {
         let (mut book, mut parsed) = (Book::new(source.book.scales(), 0), ParsedMessage::default());
         self.connection.venue.parse_snapshot(source.offered.as_ref()?, &mut parsed).ok()?;
-        let snapshot = depths(&parsed).next()?;
+        let snapshot = parsed.depths().next()?;
         let mut last = LastUpdate { update: snapshot.last, is_snapshot: true };
         self.set(&mut book, snapshot, &parsed, &mut 0).ok()?;
         Side::ALL.iter().for_each(|it| book.ends_at_snapshot(*it, self.connection.snapshot_levels));
@@ -75,7 +75,7 @@ impl SyncContext<'_> {
             .collect();
         for recent in &source.recent {
             self.connection.venue.parse(&recent.bytes, &mut parsed).ok()?;
-            for depth in depths(&parsed) {
+            for depth in parsed.depths() {
                 match self.connection.venue.continuity(last, depth) {
                     Continuity::Old => continue,
                     Continuity::Next => self.set(&mut book, depth, &parsed, &mut 0).ok()?,
@@ -86,11 +86,4 @@ impl SyncContext<'_> {
         }
         (last.update == update && book.crossed().is_none()).then_some((book, ends))
     }
-}
-
-fn depths(parsed: &ParsedMessage) -> impl Iterator<Item = &Depth> {
-    parsed
-        .items
-        .iter()
-        .filter_map(|item| if let Item::Depth(depth) = item { Some(depth) } else { None })
 }

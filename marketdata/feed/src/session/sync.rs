@@ -217,10 +217,8 @@ impl SyncContext<'_> {
             if !source.is_synced() {
                 self.buffer(source, &bytes);
             } else if self.connection.venue.parse(&bytes, parsed).is_ok() {
-                for item in &parsed.items {
-                    if let Item::Depth(depth) = item {
-                        self.follow(source, depth, parsed, &bytes, sink);
-                    }
+                for depth in parsed.depths() {
+                    self.follow(source, depth, parsed, &bytes, sink);
                 }
             }
         }
@@ -233,8 +231,7 @@ impl SyncContext<'_> {
         let mut parsed = ParsedMessage::default();
         for buffered in &source.buffered {
             self.connection.venue.parse(&buffered.bytes, &mut parsed).ok()?;
-            for item in &parsed.items {
-                let Item::Depth(depth) = item else { continue };
+            for depth in parsed.depths() {
                 match self.connection.venue.continuity(last, depth) {
                     Continuity::Old => {}
                     Continuity::Gap { .. } => return Some(depth.first),
@@ -307,7 +304,8 @@ impl SyncContext<'_> {
         if widened {
             self.connection.define(source, sink);
         }
-        self.publish_book(source, depth, parsed, sink);
+        publish_levels(source, sink);
+        self.commit(source, depth, parsed, sink);
         set_state(source, FeedState::Synced, "", sink);
         true
     }
@@ -326,18 +324,6 @@ impl SyncContext<'_> {
             lengths.into_iter().max().filter(|length| *length > 0 && length.is_multiple_of(100))
         };
         cut.filter(|length| *length < self.connection.snapshot_levels)
-    }
-
-    /// Publishes the full book.
-    fn publish_book<S: Sink>(
-        &mut self,
-        source: &mut Source,
-        depth: &Depth,
-        parsed: &ParsedMessage,
-        sink: &mut S,
-    ) {
-        publish_levels(source, sink);
-        self.commit(source, depth, parsed, sink);
     }
 
     /// Sets the levels of both sides. Fails if a number needs wider scales.
@@ -374,7 +360,6 @@ impl SyncContext<'_> {
             absent = 0;
             if let Err(error) = widen(&mut source.book, error, depth, parsed) {
                 if widened {
-                    self.connection.define(source, sink);
                     self.republish_book(source, sink);
                 }
                 self.give_up(source, error, sink);
@@ -418,11 +403,11 @@ impl SyncContext<'_> {
         source.counts.checksums += u64::from(depth.checksum.is_some());
         if widened {
             self.connection.define(source, sink);
-            self.publish_book(source, depth, parsed, sink);
+            publish_levels(source, sink);
         } else {
             self.publish_changes(source, sink);
-            self.commit(source, depth, parsed, sink);
         }
+        self.commit(source, depth, parsed, sink);
         let was_dead = source.idle.is_dead;
         source.record_update(
             self.now,
@@ -446,7 +431,6 @@ impl SyncContext<'_> {
     ) {
         source.book.undo(self.changes);
         if widened {
-            self.connection.define(source, sink);
             self.republish_book(source, sink);
         }
         if let Note::Checksum { .. } = note {
@@ -456,8 +440,9 @@ impl SyncContext<'_> {
         self.connection.resync(source, self.now, &note.to_string(), sink);
     }
 
-    /// Publishes the full book again, as of the last committed message.
+    /// Publishes wider scales, and the full book again as of the last committed message.
     fn republish_book<S: Sink>(&mut self, source: &mut Source, sink: &mut S) {
+        self.connection.define(source, sink);
         let Some(committed) = source.committed else { return };
         publish_levels(source, sink);
         sink.change(FeedEvent::FeedBookCommitted(committed));

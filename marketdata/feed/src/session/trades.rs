@@ -15,12 +15,7 @@ pub(super) fn emit_trade<S: Sink>(
     sink: &mut S,
 ) {
     source.counts.trades += 1;
-    if trade.id > 0 && venue.has_consecutive_trade_ids() {
-        if let Some(last) = source.trade.filter(|&last| trade.id > last) {
-            source.counts.trades_missed += trade.id - last - 1;
-        }
-        source.trade = source.trade.max(Some(trade.id));
-    }
+    count_missed(venue, source, trade.id);
     let Ok((scales, [(price, quantity)])) =
         to_fixed_point(source.book.scales(), [(trade.price, trade.quantity)])
     else {
@@ -39,6 +34,17 @@ pub(super) fn emit_trade<S: Sink>(
         event_ns,
         receive_ns: now,
     });
+}
+
+/// Counts the ids that were skipped before the trade with this one.
+pub(super) fn count_missed(venue: &dyn Venue, source: &mut Source, id: u64) {
+    if id == 0 || !venue.has_consecutive_trade_ids() {
+        return;
+    }
+    if let Some(last) = source.trade.filter(|&last| id > last) {
+        source.counts.trades_missed += id - last - 1;
+    }
+    source.trade = source.trade.max(Some(id));
 }
 
 pub(super) fn emit_quote<S: Sink>(

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use tokio::sync::{mpsc, watch};
 use tokio::task::{AbortHandle, spawn_local};
+use tokio_tungstenite::tungstenite::{Bytes, Message};
 
 use super::backoff::Backoff;
 use super::clock::{now_ns, sleep_until_ns};
@@ -16,7 +17,7 @@ use super::http::Response;
 use super::listener::{Failure, SharedListener};
 use super::monitor::Monitor;
 use super::record::RecordingLine;
-use super::renewal::{Renewal, RenewalPlan, ready};
+use super::renewal::{Renewal, ready};
 use super::rest::RestClient;
 use super::secondary::{SecondaryConnection, SecondaryEvent};
 use super::socket::{Incoming, Socket};
@@ -24,7 +25,7 @@ use crate::adapter::{Action, Input, Mark, Note, Sink, Trade};
 use crate::description::server_time;
 use crate::session::Session;
 use crate::venue::regional_advice;
-use protocol::{FeedEvent, MILLISECOND_NS, SECOND_NS};
+use protocol::{FeedEvent, MILLISECOND_NS};
 
 /// The maximum number of queued outgoing messages: the subscriptions of one connection and a keep-alive.
 const TEXTS_MAX: usize = 4_096;
@@ -41,7 +42,8 @@ pub(super) struct ConnectionParts {
     pub(super) venue: &'static str,
     pub(super) market: &'static str,
     pub(super) symbols: String,
-    pub(super) texts_per_second: u32,
+    /// The minimum interval between two outgoing messages.
+    pub(super) send_interval_ns: u64,
     /// The secondary connection is replaced when its marks have been stale for this long.
     pub(super) secondary_timeout_ns: u64,
     pub(super) rest: Rc<RestClient>,
@@ -129,7 +131,6 @@ struct Reply {
     url: String,
     response: Result<Response, String>,
     is_recorded: bool,
-    sent_ns: u64,
 }
 
 /// An event that wakes the driver's loop.
@@ -154,18 +155,13 @@ struct Driver {
     url: String,
     /// Since when the link is open.
     opened_ns: Option<u64>,
-    texts: VecDeque<Text>,
+    texts: VecDeque<Message>,
     next_text_ns: u64,
     /// By id.
     requests: BTreeMap<u64, AbortHandle>,
     replies: mpsc::Sender<Reply>,
     out: Outbox,
     monitor: Monitor,
-}
-
-enum Text {
-    Text(String),
-    Ping,
 }
 
 impl Driver {
@@ -282,26 +278,19 @@ impl Driver {
         self.parts.listener.borrow_mut().line(now, &line)
     }
 
-    fn renew(&mut self, next: RenewalPlan) {
-        self.renewal = Some(Renewal::begin(Rc::clone(&self.parts.rest), next));
+    /// Begins to open the link's replacement, at the URL of the next link.
+    fn renew(&mut self, wait_ms: u64, texts: Vec<String>) {
+        let rest = Rc::clone(&self.parts.rest);
+        let wait = Duration::from_millis(wait_ms);
+        let send_interval = Duration::from_nanos(self.parts.send_interval_ns);
+        self.renewal = Some(Renewal::begin(rest, self.url.clone(), wait, texts, send_interval));
     }
 
     /// Retries a failed renewal, for as long as the old connection is open.
     fn renew_again(&mut self, error: &Error) {
         self.out.notes.push((None, format!("no new connection yet: {error}")));
-        let wait = Duration::from_millis(self.parts.backoff.lost(0));
-        let texts = self.parts.session.subscriptions();
-        self.renew(RenewalPlan {
-            url: self.url.clone(),
-            texts,
-            send_interval: self.send_interval(),
-            wait,
-        });
-    }
-
-    /// Returns the minimum interval between two outgoing messages.
-    fn send_interval(&self) -> Duration {
-        Duration::from_secs(1) / self.parts.texts_per_second.max(1)
+        let wait_ms = self.parts.backoff.lost(0);
+        self.renew(wait_ms, self.parts.session.subscriptions());
     }
 
     /// Handles an event of the secondary connection.
@@ -346,7 +335,7 @@ impl Driver {
     }
 
     fn reply(&mut self, now: u64, reply: &Reply) -> Result<(), Failure> {
-        let Reply { id, url, response, is_recorded, sent_ns } = reply;
+        let Reply { id, url, response, is_recorded } = reply;
         // The request was canceled just as it completed.
         if self.requests.remove(id).is_none() {
             return Ok(());
@@ -361,11 +350,12 @@ impl Driver {
             self.parts.listener.borrow_mut().line(now, &line)?;
         }
         match response {
-            _ if *id == CLOCK_REQUEST => {
+            Ok(Response { sent_ns, .. }) if *id == CLOCK_REQUEST => {
                 if let Some(venue_ns) = server_time(body) {
                     self.input(now, Input::VenueTime { sent_ns: *sent_ns, venue_ns });
                 }
             }
+            Err(_) if *id == CLOCK_REQUEST => {}
             Ok(_) => self.input(now, Input::Response { id: *id, status, retry_after_s, body }),
             Err(reason) => {
                 // A status keeps only the first 64 bytes, and the advice is at the end.
@@ -418,13 +408,12 @@ impl Driver {
             }
             Action::Renew { url, texts } => {
                 let lasted_ns = self.opened_ns.map_or(0, |opened| now.saturating_sub(opened));
-                let wait = self.parts.backoff.replaced(lasted_ns / MILLISECOND_NS);
-                self.url.clone_from(&url);
-                let wait = Duration::from_millis(wait);
-                self.renew(RenewalPlan { url, texts, send_interval: self.send_interval(), wait });
+                let wait_ms = self.parts.backoff.replaced(lasted_ns / MILLISECOND_NS);
+                self.url = url;
+                self.renew(wait_ms, texts);
             }
-            Action::Send { text } => self.queue(now, Text::Text(text))?,
-            Action::Ping => self.queue(now, Text::Ping)?,
+            Action::Send { text } => self.queue(now, Message::text(text))?,
+            Action::Ping => self.queue(now, Message::Ping(Bytes::new()))?,
             Action::Request { id, url, weight } => self.request(id, url, weight, true),
             Action::CheckBook { id, url, weight } => self.request(id, url, weight, false),
             Action::CancelRequest { id } => {
@@ -438,13 +427,9 @@ impl Driver {
 
     /// Connects immediately the first time, and after a backoff delay later.
     fn connect(&mut self, now: u64, url: String) {
-        let wait_ms = match (self.url.is_empty(), self.opened_ns.take()) {
-            (true, _) => 0,
-            (false, None) => self.parts.backoff.lost(0),
-            (false, Some(opened)) => {
-                self.parts.backoff.lost(now.saturating_sub(opened) / MILLISECOND_NS)
-            }
-        };
+        let lasted_ns = self.opened_ns.take().map_or(0, |opened| now.saturating_sub(opened));
+        let lasted_ms = lasted_ns / MILLISECOND_NS;
+        let wait_ms = if self.url.is_empty() { 0 } else { self.parts.backoff.lost(lasted_ms) };
         self.url.clone_from(&url);
         let (rest, wait) = (Rc::clone(&self.parts.rest), Duration::from_millis(wait_ms));
         self.link = Link::Opening(Box::pin(async move { rest.open(&url, wait).await }));
@@ -453,17 +438,16 @@ impl Driver {
     fn request(&mut self, id: u64, url: String, weight: u32, is_recorded: bool) {
         let (rest, replies) = (Rc::clone(&self.parts.rest), self.replies.clone());
         let task = spawn_local(async move {
-            let sent_ns = now_ns();
             let response = rest.get(&url, weight).await.map_err(|error| error.to_string());
             // The receiver is dropped when the session has ended.
-            let _ = replies.send(Reply { id, url, response, is_recorded, sent_ns }).await;
+            let _ = replies.send(Reply { id, url, response, is_recorded }).await;
         });
         if let Some(before) = self.requests.insert(id, task.abort_handle()) {
             before.abort();
         }
     }
 
-    fn queue(&mut self, now: u64, text: Text) -> Result<(), Failure> {
+    fn queue(&mut self, now: u64, text: Message) -> Result<(), Failure> {
         if !matches!(self.link, Link::Open(_)) {
             return Ok(());
         }
@@ -478,13 +462,9 @@ impl Driver {
     async fn send_due(&mut self, now: u64) -> Result<(), Failure> {
         while self.next_text_ns <= now {
             let Link::Open(socket) = &mut self.link else { return Ok(()) };
-            let sent = match self.texts.pop_front() {
-                None => return Ok(()),
-                Some(Text::Text(text)) => socket.send(text).await,
-                Some(Text::Ping) => socket.ping().await,
-            };
-            let interval_ns = SECOND_NS / u64::from(self.parts.texts_per_second.max(1));
-            self.next_text_ns = now.saturating_add(interval_ns);
+            let Some(text) = self.texts.pop_front() else { return Ok(()) };
+            let sent = socket.send(text).await;
+            self.next_text_ns = now.saturating_add(self.parts.send_interval_ns);
             if let Err(error) = sent {
                 self.lost(now, &error.to_string())?;
                 return Box::pin(self.flush(now)).await;

@@ -17,7 +17,7 @@ use super::net::Net;
 use super::options::{FeedOptions, Market};
 use super::record::RecordingLine;
 use super::rest::{BlockedHosts, RestClient};
-use crate::description::{Catalog, Description, last_price, last_trade_time};
+use crate::description::{Catalog, Description, last_price};
 use crate::update::Listing;
 use crate::venue::{MetadataRequests, Venue, regional_advice};
 
@@ -28,6 +28,8 @@ const EXPENSIVE_QUOTES: [&str; 4] = ["BTC", "ETH", "BNB", "SOL"];
 /// The maximum number of characters of a venue's text that an error quotes.
 const QUOTED_CHARACTERS_MAX: usize = 160;
 const NO_REST_ADDRESS: &str = "its streams are at another address; name that of its REST API too";
+/// It includes the wait for request weight, which takes minutes after a rejection.
+const ASK_TIMEOUT: Duration = Duration::from_secs(5);
 const RETRY_PAUSES_MS: [u64; 4] = [250, 500, 1_000, 2_000];
 
 /// The most symbols in one request for descriptions.
@@ -97,19 +99,22 @@ pub async fn watch_descriptions(
     Ok(())
 }
 
-/// Returns the venue's time of a symbol's newest trade, or `None` if the venue names none.
+/// Sends one of the venue's requests, which is `None` without a REST address, and parses the response.
 ///
-/// Errors: the venue cannot be asked, or its response is no list of trades.
-pub async fn last_trade_ns(
+/// Errors: the venue cannot be asked in time, or its response is not the expected one.
+pub async fn ask<T>(
     options: &FeedOptions,
     venue: &dyn Venue,
-    symbol: &str,
-) -> Result<Option<u64>, String> {
+    request: Option<(String, u32)>,
+    parse: fn(&[u8]) -> Result<T, String>,
+) -> Result<T, String> {
     let net = Net::new(&options.net).map_err(|error| error.to_string())?;
-    let request = venue.last_trade_request(symbol).ok_or(NO_REST_ADDRESS)?;
-    let body = MetadataClient::new(venue, &net, options).get(&request).await?;
-    last_trade_time(&body)
-        .map_err(|cause| format!("{} responds with {cause}; check the address", request.0))
+    let request = request.ok_or(NO_REST_ADDRESS)?;
+    let url = &request.0;
+    let client = MetadataClient::new(venue, &net, options);
+    let response = tokio::time::timeout(ASK_TIMEOUT, client.get(&request)).await;
+    let body = response.map_err(|_| format!("{url}: no response in time"))??;
+    parse(&body).map_err(|cause| format!("{url} responds with {cause}; check the address"))
 }
 
 /// Passes the descriptions to the listener as they arrive. Failed requests are ignored.

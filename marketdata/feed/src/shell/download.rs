@@ -8,7 +8,7 @@ use hyper::header::{CONTENT_LENGTH, CONTENT_RANGE};
 use tokio::time::timeout;
 
 use super::error::Error;
-use super::http::{number, send};
+use super::http::{HttpClient, number};
 use super::net::Net;
 
 /// A download fails if the server sends nothing for this long.
@@ -28,7 +28,8 @@ pub struct Download {
 impl Download {
     /// Requests a file from `offset` on.
     pub async fn begin(net: &Net, url: &str, offset: u64) -> Result<Download, Error> {
-        let response = timeout(IDLE_TIMEOUT, send(net, url, offset)).await;
+        let client = HttpClient::new(net.clone());
+        let response = timeout(IDLE_TIMEOUT, client.send(url, offset)).await;
         let response = response.map_err(|_| Error::Timeout { what: "the response" })??;
         let (head, body) = response.into_parts();
         let range = head.headers.get(CONTENT_RANGE).and_then(|it| it.to_str().ok());

@@ -2,6 +2,7 @@
 
 use std::io;
 
+use hyper_util::client::legacy;
 use tokio_rustls::rustls::{self, CertificateError};
 
 /// A network error, with a human-readable message.
@@ -32,6 +33,9 @@ pub enum Error {
     WebSocket(Box<tokio_tungstenite::tungstenite::Error>),
     #[error("{0}")]
     Http(Box<hyper::Error>),
+    /// A request got no response. Only the cause says why.
+    #[error("{}", cause_of(.0))]
+    Request(Box<legacy::Error>),
     /// A response exceeds the size limit.
     #[error("response of more than {bytes_max} bytes")]
     TooLong { bytes_max: usize },
@@ -57,6 +61,10 @@ impl From<hyper::Error> for Error {
     fn from(error: hyper::Error) -> Error {
         Error::Http(Box::new(error))
     }
+}
+
+fn cause_of(error: &legacy::Error) -> &dyn std::error::Error {
+    std::error::Error::source(error).unwrap_or(error)
 }
 
 fn certificate_advice(error: &io::Error) -> &'static str {

@@ -49,6 +49,7 @@ use std::time::Duration;
 
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
+use protocol::SECOND_NS;
 use tokio::sync::{mpsc, watch};
 use tokio::task::LocalSet;
 
@@ -56,7 +57,7 @@ use crate::message::Symbol;
 use crate::session::Session;
 use backoff::Backoff;
 use connection::ConnectionParts;
-pub use describe::{last_trade_ns, listings, watch_descriptions};
+pub use describe::{ask, listings, watch_descriptions};
 pub use error::Error;
 use listener::SharedListener;
 pub use listener::{Failure, Listener};
@@ -138,7 +139,7 @@ fn connections(
                 venue: venue.name(),
                 market: venue.market(),
                 symbols: symbols.join(","),
-                texts_per_second: limits.texts_per_second,
+                send_interval_ns: SECOND_NS / u64::from(limits.texts_per_second.max(1)),
                 secondary_timeout_ns: options.session.mark_timeout_ns(),
                 rest: Rc::clone(&rest),
                 backoff: backoff(u64::from(number)),

@@ -1,23 +1,33 @@
 //! Network connections to a venue: TCP, through a proxy if there is one, with TLS if the scheme requires it.
 
+use std::error::Error as _;
+use std::io;
 use std::net::IpAddr;
 use std::path::PathBuf;
 use std::sync::{Arc, LazyLock};
+use std::task::{Context, Poll};
 use std::time::Duration;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use futures_util::StreamExt;
-use futures_util::stream::FuturesUnordered;
-use hyper::Uri;
+use futures_util::future::BoxFuture;
+use http_body_util::Empty;
+use hyper::body::{Bytes, Incoming};
+use hyper::client::conn::http1;
+use hyper::ext::ReasonPhrase;
+use hyper::header::{HOST, PROXY_AUTHORIZATION};
+use hyper::{Request, Response, Uri};
+use hyper_util::client::legacy::connect::dns::GaiResolver;
+use hyper_util::client::legacy::connect::{Connected, Connection, HttpConnector};
 use hyper_util::client::proxy::matcher::Matcher;
-use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
-use tokio::net::{TcpStream, lookup_host};
+use hyper_util::rt::TokioIo;
+use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::time::timeout;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::rustls::pki_types::pem::PemObject;
 use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName};
 use tokio_rustls::rustls::{ClientConfig, RootCertStore};
+use tower::{Service, ServiceExt};
 
 use super::error::Error;
 use crate::url::decoded;
@@ -25,14 +35,11 @@ use crate::url::decoded;
 /// The `User-Agent` header.
 pub(super) const AGENT: &str = concat!("outcry/", env!("CARGO_PKG_VERSION"));
 
-/// The maximum length of a proxy's response to CONNECT.
-const PROXY_HEAD_LENGTH_MAX: usize = 16 << 10;
-
 /// The timeout for establishing a connection, including TLS.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// An address that has not responded after this long no longer holds up the next one (RFC 8305).
-const NEXT_ADDRESS_DELAY: Duration = Duration::from_millis(250);
+/// The part of it that the addresses of a host share, so that a silent one leaves time for the next.
+const TCP_TIMEOUT: Duration = Duration::from_secs(8);
 
 /// Mozilla's CAs, and those of the system or of `SSL_CERT_FILE` and `SSL_CERT_DIR`.
 static USUAL_ROOTS: LazyLock<RootCertStore> = LazyLock::new(|| {
@@ -55,6 +62,12 @@ pub struct NetOptions {
 pub trait Duplex: AsyncRead + AsyncWrite + Unpin + Send {}
 impl<T: AsyncRead + AsyncWrite + Unpin + Send> Duplex for T {}
 
+impl Connection for Box<dyn Duplex> {
+    fn connected(&self) -> Connected {
+        Connected::new()
+    }
+}
+
 /// A parsed URL.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Target {
@@ -64,8 +77,6 @@ pub(crate) struct Target {
     pub(crate) is_tls: bool,
     /// `host[:port]` as the URL has it.
     pub(crate) authority: String,
-    /// From the first `/` on.
-    pub(crate) path: String,
     /// `user:password` of a proxy, percent-decoded.
     login: Option<String>,
 }
@@ -97,7 +108,6 @@ impl Target {
             port: uri.port_u16().unwrap_or(if is_tls { 443 } else { 80 }),
             is_tls,
             authority: authority.to_owned(),
-            path: uri.path_and_query().map_or("/", |it| it.as_str()).to_owned(),
             login,
         })
     }
@@ -179,7 +189,7 @@ impl Proxies {
 /// Whether `NO_PROXY` lists the target: by domain, address or network, or as `host:port`.
 fn is_exempt(no_proxy: &str, target: &Target) -> bool {
     let address = target.address();
-    let matcher = Matcher::builder().all("proxy").no(no_proxy).build();
+    let matcher = Matcher::builder().all("proxy").no(no_proxy).build_lossy();
     let uri = format!("http://{address}").parse::<Uri>();
     no_proxy.split(',').any(|entry| ["*", &address].contains(&entry.trim()))
         || uri.is_ok_and(|uri| matcher.intercept(&uri).is_none())
@@ -215,20 +225,20 @@ impl Net {
                 .await
                 .map_err(|error| Error::Connect { address: target.address(), error })?,
         };
-        match target.is_tls {
-            true => self.wrap(target, stream).await,
-            false => Ok(stream),
-        }
+        self.encrypt_if_required(target, stream).await
     }
 
-    async fn wrap(
+    async fn encrypt_if_required(
         &self,
         target: &Target,
         stream: Box<dyn Duplex>,
     ) -> Result<Box<dyn Duplex>, Error> {
+        if !target.is_tls {
+            return Ok(stream);
+        }
         let wrong = |error| Error::Tls { host: target.host.clone(), error };
         let name = ServerName::try_from(target.host.clone())
-            .map_err(|error| wrong(std::io::Error::other(error)))?;
+            .map_err(|error| wrong(io::Error::other(error)))?;
         let stream = self.tls.connect(name, stream).await.map_err(wrong)?;
         Ok(Box::new(stream))
     }
@@ -241,61 +251,80 @@ impl Net {
             error,
         };
         let stream = tcp(proxy).await.map_err(lost)?;
-        let mut stream = match proxy.is_tls {
-            true => self.wrap(proxy, stream).await?,
-            false => stream,
-        };
-        let address = target.address();
-        let mut request = format!("CONNECT {address} HTTP/1.1\r\nHost: {address}\r\n");
-        if let Some(login) = &proxy.login {
-            let login = if login.contains(':') { login.clone() } else { format!("{login}:") };
-            request += &format!("Proxy-Authorization: Basic {}\r\n", STANDARD.encode(login));
+        let stream = self.encrypt_if_required(proxy, stream).await?;
+        let response = request_tunnel(stream, proxy, &target.address()).await.map_err(lost)?;
+        if !response.status().is_success() {
+            return Err(Error::Proxy { origin, response: status_line(&response) });
         }
-        request += "\r\n";
-        stream.write_all(request.as_bytes()).await.map_err(lost)?;
-        let head = read_head(&mut stream).await.map_err(lost)?;
-        let status = head.split(' ').nth(1).unwrap_or_default();
-        match status.starts_with('2') {
-            true => Ok(stream),
-            false => {
-                let response = head.lines().next().unwrap_or_default().chars().take(100).collect();
-                Err(Error::Proxy { origin, response })
-            }
+        let tunnel = hyper::upgrade::on(response).await.map_err(io::Error::other).map_err(lost)?;
+        Ok(Box::new(TokioIo::new(tunnel)))
+    }
+}
+
+/// Opens the connections of an HTTP client.
+impl Service<Uri> for Net {
+    type Response = TokioIo<Box<dyn Duplex>>;
+    type Error = Error;
+    type Future = BoxFuture<'static, Result<Self::Response, Error>>;
+
+    fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<Result<(), Error>> {
+        Poll::Ready(Ok(()))
+    }
+
+    fn call(&mut self, uri: Uri) -> Self::Future {
+        let net = self.clone();
+        Box::pin(async move { net.dial(&Target::parse(&uri.to_string())?).await.map(TokioIo::new) })
+    }
+}
+
+/// hyper-util's `Tunnel` would not tell with which status the proxy has rejected the request.
+async fn request_tunnel(
+    stream: Box<dyn Duplex>,
+    proxy: &Target,
+    address: &str,
+) -> io::Result<Response<Incoming>> {
+    let mut request = Request::connect(address).header(HOST, address);
+    if let Some(login) = &proxy.login {
+        let login = if login.contains(':') { login.clone() } else { format!("{login}:") };
+        request = request.header(PROXY_AUTHORIZATION, format!("Basic {}", STANDARD.encode(login)));
+    }
+    let request = request.body(Empty::<Bytes>::new()).map_err(io::Error::other)?;
+    let mut builder = http1::Builder::new();
+    let handshake = builder.title_case_headers(true).handshake(TokioIo::new(stream));
+    let (mut sender, connection) = handshake.await.map_err(io::Error::other)?;
+    tokio::spawn(connection.with_upgrades());
+    sender.send_request(request).await.map_err(io::Error::other)
+}
+
+/// A proxy often gives its reason, such as a blocked category, in place of the usual phrase.
+fn status_line(response: &Response<Incoming>) -> String {
+    let status = response.status();
+    match response.extensions().get::<ReasonPhrase>() {
+        Some(reason) => {
+            format!("{} {:.100}", status.as_str(), String::from_utf8_lossy(reason.as_bytes()))
+        }
+        None => status.to_string(),
+    }
+}
+
+async fn tcp(target: &Target) -> io::Result<Box<dyn Duplex>> {
+    let mut connector = HttpConnector::new_with_resolver(GaiResolver::new().map_err(failed_lookup));
+    connector.set_connect_timeout(Some(TCP_TIMEOUT));
+    connector.set_nodelay(true);
+    let uri: Uri = format!("http://{}", target.address()).parse().map_err(io::Error::other)?;
+    match connector.oneshot(uri).await {
+        Ok(stream) => Ok(Box::new(stream.into_inner())),
+        Err(error) => {
+            Err(match error.source().and_then(|cause| cause.downcast_ref::<io::Error>()) {
+                Some(cause) => io::Error::new(cause.kind(), cause.to_string()),
+                None => io::Error::other(error),
+            })
         }
     }
 }
 
-/// Reads byte by byte, because the data after the head belongs to the user of the tunnel.
-async fn read_head(stream: &mut (impl AsyncRead + Unpin)) -> std::io::Result<String> {
-    let mut head = Vec::new();
-    while !head.ends_with(b"\r\n\r\n") {
-        if head.len() == PROXY_HEAD_LENGTH_MAX {
-            return Err(std::io::Error::other("the proxy's response is too long"));
-        }
-        head.push(stream.read_u8().await?);
-    }
-    Ok(String::from_utf8_lossy(&head).into_owned())
-}
-
-/// Tries the host's addresses in their order, and takes the first that connects.
-async fn tcp(target: &Target) -> std::io::Result<Box<dyn Duplex>> {
-    let mut addresses = lookup_host((target.host.as_str(), target.port))
-        .await
-        .map_err(|error| std::io::Error::new(std::io::ErrorKind::NotFound, error))?;
-    let mut attempts = FuturesUnordered::new();
-    let mut last_error = std::io::Error::other("the host has no address");
-    loop {
-        attempts.extend(addresses.next().map(TcpStream::connect));
-        match timeout(NEXT_ADDRESS_DELAY, attempts.next()).await {
-            Ok(Some(Ok(stream))) => {
-                stream.set_nodelay(true)?;
-                return Ok(Box::new(stream));
-            }
-            Ok(Some(Err(error))) => last_error = error,
-            Ok(None) => return Err(last_error),
-            Err(_still_connecting) => {}
-        }
-    }
+fn failed_lookup(error: io::Error) -> io::Error {
+    io::Error::new(io::ErrorKind::NotFound, error)
 }
 
 /// Returns the TLS configuration with the trusted certificates. The proxy setting is ignored.
@@ -316,7 +345,7 @@ pub fn tls_config(options: &NetOptions) -> Result<ClientConfig, Error> {
             return Err(wrong("no certificate in it".to_owned()));
         }
     }
-    Ok(ClientConfig::builder().with_root_certificates(roots).with_no_client_auth())
+    Ok(tls::client_builder().with_root_certificates(roots).with_no_client_auth())
 }
 
 #[cfg(test)]
@@ -326,18 +355,15 @@ mod tests {
     #[test]
     fn an_address_is_taken_apart() {
         #[track_caller]
-        fn check(url: &str, expected: Option<(&str, u16, bool, &str)>) {
+        fn check(url: &str, expected: Option<(&str, u16, bool)>) {
             let target = Target::parse(url).ok();
-            let found = target.as_ref().map(|it| (&*it.host, it.port, it.is_tls, &*it.path));
+            let found = target.as_ref().map(|target| (&*target.host, target.port, target.is_tls));
             assert_eq!(found, expected, "{url}");
         }
-        check(
-            "wss://stream.example/stream?streams=a",
-            Some(("stream.example", 443, true, "/stream?streams=a")),
-        );
-        check("ws://127.0.0.1:8080", Some(("127.0.0.1", 8080, false, "/")));
-        check("https://[::1]:9/x", Some(("::1", 9, true, "/x")));
-        check("http://a:b@proxy.example:3128", Some(("proxy.example", 3128, false, "/")));
+        check("wss://stream.example/stream?streams=a", Some(("stream.example", 443, true)));
+        check("ws://127.0.0.1:8080", Some(("127.0.0.1", 8080, false)));
+        check("https://[::1]:9/x", Some(("::1", 9, true)));
+        check("http://a:b@proxy.example:3128", Some(("proxy.example", 3128, false)));
         for wrong in
             ["", "a", "ftp://a", "/stream", "http://", "ws:///x", "http://a b", "http://a:x"]
         {

@@ -28,15 +28,21 @@
 //!
 //! Files are rotated by size: the first has the requested name (`a.gz`), and later ones have a number before
 //! the last dot (`a.2.gz`, `a.3.gz`). Each is a complete gzip file, and begins with the `#open` lines of the
-//! open connections. If the writer is killed, the file is valid but lacks at most the last second. When the
-//! total size of the files exceeds its limit, the oldest are deleted.
+//! open connections. If the writer is killed, the file is valid but lacks at most the last second. The
+//! oldest files are deleted only if their total size has a limit. A recording ends before the disk is full.
 
+use std::fmt;
 use std::fs::{self, File};
 use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
 
 use flate2::Compression;
 use flate2::write::GzEncoder;
+use store::{Disk, Storage};
+
+/// A recording leaves a tenth of the space that was free at its start, within these limits.
+const RESERVE_BYTES_MIN: u64 = 1 << 20;
+const RESERVE_BYTES_MAX: u64 = 256 << 20;
 
 /// Size limits of a recording.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -44,14 +50,14 @@ pub struct RecordOptions {
     /// The compressed size at which a new file is started. About 32 KiB that are still in the compressor come
     /// on top.
     pub file_bytes_max: u64,
-    /// Compressed bytes of all files; the oldest are deleted. At least two files' worth.
-    pub total_bytes_max: u64,
+    /// Compressed bytes of all files; the oldest are deleted. At least two files' worth. `None` keeps all.
+    pub total_bytes_max: Option<u64>,
 }
 
 #[cfg(test)]
 impl Default for RecordOptions {
     fn default() -> RecordOptions {
-        RecordOptions { file_bytes_max: 256 << 20, total_bytes_max: 8 << 30 }
+        RecordOptions { file_bytes_max: 256 << 20, total_bytes_max: None }
     }
 }
 
@@ -91,6 +97,7 @@ pub(super) struct EncodedLine {
     /// The connection that it opens or closes.
     connection: Option<u32>,
     opens: bool,
+    is_message: bool,
 }
 
 /// Room for the time and the fields before a message.
@@ -107,7 +114,13 @@ impl RecordingLine<'_> {
             }
             _ => None,
         };
-        EncodedLine { bytes, connection, opens: matches!(self, RecordingLine::Open { .. }) }
+        let opens = matches!(self, RecordingLine::Open { .. });
+        EncodedLine {
+            bytes,
+            connection,
+            opens,
+            is_message: matches!(self, RecordingLine::Text { .. }),
+        }
     }
 
     /// Appends the line, with its line ending.
@@ -162,29 +175,73 @@ fn word(text: &str) -> String {
     }
 }
 
+/// What a run has left on the disk.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Saved {
+    pub messages: u64,
+    /// The first and the last file that the run has written and kept.
+    pub first: PathBuf,
+    pub last: PathBuf,
+    /// What the size limit has deleted. The files may be of earlier runs too.
+    pub deleted_files: u64,
+    pub deleted_messages: u64,
+}
+
+impl fmt::Display for Saved {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} messages are in {}", self.messages, self.first.display())?;
+        if self.last != self.first {
+            write!(f, " to {}", self.last.display())?;
+        }
+        if self.deleted_files > 0 {
+            let Saved { deleted_files, deleted_messages, .. } = self;
+            write!(
+                f,
+                "; --total-mib has deleted {deleted_files} older files, with {deleted_messages} messages of this run"
+            )?;
+        }
+        Ok(())
+    }
+}
+
+struct RecordedFile {
+    path: PathBuf,
+    /// 0 while it is open.
+    bytes: u64,
+    /// `None` for a file of an earlier run.
+    messages: Option<u64>,
+}
+
 /// Writes a recording: the file that is open, and the ones before it.
 ///
 /// **Invariants:** `files` are in the order in which they were begun; the last is the open one.
 pub struct Recorder {
     options: RecordOptions,
     out: PathBuf,
-    files: Vec<(PathBuf, u64)>,
+    files: Vec<RecordedFile>,
     number: u64,
     encoder: GzEncoder<CountingFile>,
     /// The last `#open` line of each connection that is open, for the next file.
     open: Vec<(u32, Vec<u8>)>,
+    deleted_files: u64,
+    deleted_messages: u64,
+    /// The recording ends when less than this is free.
+    reserve_bytes: u64,
 }
 
 /// The file underneath the compressor, with the number of bytes written to it.
 struct CountingFile {
     file: BufWriter<File>,
     bytes: u64,
+    /// Since the free space was last checked.
+    has_grown: bool,
 }
 
 impl Write for CountingFile {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         let written = self.file.write(bytes)?;
         self.bytes = self.bytes.saturating_add(written as u64);
+        self.has_grown = true;
         Ok(written)
     }
 
@@ -197,30 +254,81 @@ impl Recorder {
     /// Starts a new file: `out`, or the next free number if that exists. Older files of the same name count
     /// against the size limit.
     pub fn create(out: &Path, options: RecordOptions) -> io::Result<Recorder> {
-        let mut files = existing(out)?;
-        let number = files.last().map_or(1, |&(number, ..)| number.saturating_add(1));
+        let earlier = existing(out)?;
+        let number = earlier.last().map_or(1, |&(number, ..)| number.saturating_add(1));
         let path = name_of(out, number);
         let encoder = begin(&path)?;
-        let mut files: Vec<_> = files.drain(..).map(|(_, path, bytes)| (path, bytes)).collect();
-        files.push((path, 0));
-        Ok(Recorder { options, out: out.to_owned(), files, number, encoder, open: Vec::new() })
+        let free_bytes = Disk.free_bytes(&path).unwrap_or(u64::MAX);
+        let earlier = earlier.into_iter().map(|(_, path, bytes)| RecordedFile {
+            path,
+            bytes,
+            messages: None,
+        });
+        let mut files = Vec::from_iter(earlier);
+        files.push(RecordedFile { path, bytes: 0, messages: Some(0) });
+        Ok(Recorder {
+            options,
+            out: out.to_owned(),
+            files,
+            number,
+            encoder,
+            open: Vec::new(),
+            deleted_files: 0,
+            deleted_messages: 0,
+            reserve_bytes: (free_bytes / 10).clamp(RESERVE_BYTES_MIN, RESERVE_BYTES_MAX),
+        })
     }
 
     /// The file that is open.
     pub fn path(&self) -> &Path {
-        self.files.last().map_or(&self.out, |(path, _)| path)
+        self.files.last().map_or(&self.out, |file| &file.path)
     }
 
+    /// After an error, nothing more may be written. If the disk is nearly full, the files are complete.
     pub fn write(&mut self, receive_ns: u64, line: &RecordingLine<'_>) -> io::Result<()> {
         self.write_encoded(line.encode(receive_ns))
     }
 
     pub(super) fn write_encoded(&mut self, line: EncodedLine) -> io::Result<()> {
+        // Here and not after a line, so that the last file is never without one.
+        if self.encoder.get_ref().bytes >= self.options.file_bytes_max {
+            self.rotate()?;
+        }
         self.encoder.write_all(&line.bytes)?;
+        if let Some(RecordedFile { messages: Some(messages), .. }) = self.files.last_mut() {
+            *messages += u64::from(line.is_message);
+        }
         self.remember(line);
-        match self.encoder.get_ref().bytes >= self.options.file_bytes_max {
-            true => self.rotate(),
-            false => Ok(()),
+        self.stop_if_disk_is_nearly_full()
+    }
+
+    fn stop_if_disk_is_nearly_full(&mut self) -> io::Result<()> {
+        // The compressor writes only now and then, so this costs few system calls.
+        if !std::mem::take(&mut self.encoder.get_mut().has_grown) {
+            return Ok(());
+        }
+        let free_bytes = Disk.free_bytes(self.path()).unwrap_or(u64::MAX);
+        if free_bytes >= self.reserve_bytes {
+            return Ok(());
+        }
+        self.end_file()?;
+        let text = format!(
+            "the recording has stopped, because the disk is nearly full ({} KiB are free). {}. Free some space and \
+             record again, which adds files",
+            free_bytes >> 10,
+            self.saved()
+        );
+        Err(io::Error::new(io::ErrorKind::StorageFull, text))
+    }
+
+    fn saved(&self) -> Saved {
+        let mut own = self.files.iter().filter(|file| file.messages.is_some());
+        Saved {
+            messages: self.files.iter().filter_map(|file| file.messages).sum(),
+            first: own.next().map_or(&self.out, |file| &file.path).clone(),
+            last: self.path().to_owned(),
+            deleted_files: self.deleted_files,
+            deleted_messages: self.deleted_messages,
         }
     }
 
@@ -231,7 +339,12 @@ impl Recorder {
     }
 
     /// Ends the last file.
-    pub fn finish(mut self) -> io::Result<()> {
+    pub fn finish(mut self) -> io::Result<Saved> {
+        self.end_file()?;
+        Ok(self.saved())
+    }
+
+    fn end_file(&mut self) -> io::Result<()> {
         self.encoder.try_finish()?;
         self.encoder.get_mut().flush()
     }
@@ -245,15 +358,14 @@ impl Recorder {
     }
 
     fn rotate(&mut self) -> io::Result<()> {
-        self.encoder.try_finish()?;
-        self.encoder.get_mut().flush()?;
-        if let Some((_, bytes)) = self.files.last_mut() {
-            *bytes = self.encoder.get_ref().bytes;
+        self.end_file()?;
+        if let Some(file) = self.files.last_mut() {
+            file.bytes = self.encoder.get_ref().bytes;
         }
         self.number = self.number.saturating_add(1);
         let path = name_of(&self.out, self.number);
         self.encoder = begin(&path)?;
-        self.files.push((path, 0));
+        self.files.push(RecordedFile { path, bytes: 0, messages: Some(0) });
         for (_, line) in &self.open {
             self.encoder.write_all(line)?;
         }
@@ -262,14 +374,17 @@ impl Recorder {
 
     /// Deletes the oldest files until the rest, plus a full new file, fit within the size limit.
     fn delete_oldest(&mut self) -> io::Result<()> {
-        let room = self.options.total_bytes_max.saturating_sub(self.options.file_bytes_max);
-        let mut total: u64 = self.files.iter().map(|&(_, bytes)| bytes).sum();
+        let Some(total_bytes_max) = self.options.total_bytes_max else { return Ok(()) };
+        let room = total_bytes_max.saturating_sub(self.options.file_bytes_max);
+        let mut total: u64 = self.files.iter().map(|file| file.bytes).sum();
         while total > room && self.files.len() > 1 {
-            let (path, bytes) = self.files.remove(0);
+            let RecordedFile { path, bytes, messages } = self.files.remove(0);
             match fs::remove_file(&path) {
                 Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
                 _ => total = total.saturating_sub(bytes),
             }
+            self.deleted_files += 1;
+            self.deleted_messages += messages.unwrap_or(0);
         }
         Ok(())
     }
@@ -278,7 +393,7 @@ impl Recorder {
 fn begin(path: &Path) -> io::Result<GzEncoder<CountingFile>> {
     // Never overwrite a file.
     let file = File::options().write(true).create_new(true).open(path)?;
-    let counted = CountingFile { file: BufWriter::new(file), bytes: 0 };
+    let counted = CountingFile { file: BufWriter::new(file), bytes: 0, has_grown: false };
     Ok(GzEncoder::new(counted, Compression::default()))
 }
 
@@ -293,14 +408,9 @@ fn name_of(out: &Path, number: u64) -> PathBuf {
 
 /// Splits a file name at its last dot.
 fn halves(out: &Path) -> (String, String) {
-    let name = out.file_name().unwrap_or_default().to_string_lossy().into_owned();
-    match name.rfind('.') {
-        Some(dot) if dot > 0 => {
-            let (stem, extension) = name.split_at(dot);
-            (stem.to_owned(), extension.to_owned())
-        }
-        _ => (name, String::new()),
-    }
+    let stem = out.file_stem().unwrap_or_default().to_string_lossy().into_owned();
+    let extension = out.extension().map(|extension| format!(".{}", extension.display()));
+    (stem, extension.unwrap_or_default())
 }
 
 /// Returns the existing files of this name, ordered by number, with their lengths.
@@ -407,7 +517,7 @@ mod tests {
     #[test]
     fn rotated_files_read_in_order_are_what_came_and_each_says_what_is_open() {
         let folder = tempfile::tempdir().unwrap();
-        let options = RecordOptions { file_bytes_max: 60_000, total_bytes_max: 1 << 30 };
+        let options = RecordOptions { file_bytes_max: 60_000, total_bytes_max: None };
         let mut recorder = Recorder::create(&folder.path().join("a.gz"), options).unwrap();
         recorder.write(0, &OPEN).unwrap();
         record(&mut recorder, 1..600);
@@ -430,14 +540,33 @@ mod tests {
     #[test]
     fn the_oldest_files_go_when_there_are_too_many_bytes() {
         let folder = tempfile::tempdir().unwrap();
-        let options = RecordOptions { file_bytes_max: 100_000, total_bytes_max: 500_000 };
+        let options = RecordOptions { file_bytes_max: 100_000, total_bytes_max: Some(500_000) };
         let mut recorder = Recorder::create(&folder.path().join("a.gz"), options).unwrap();
         record(&mut recorder, 0..2_000);
-        recorder.finish().unwrap();
+        let saved = recorder.finish().unwrap();
         let names = names(folder.path());
+        let lines = |name: &String| read(&folder.path().join(name)).unwrap().lines().count() as u64;
+        assert_eq!(saved.messages, names.iter().map(lines).sum::<u64>());
+        assert_eq!(saved.messages + saved.deleted_messages, 2_000);
+        assert_eq!(saved.first, folder.path().join(&names[0]));
         assert!(!names.contains(&"a.gz".to_owned()) && names.len() >= 3, "{names:?}");
         let lengths = names.iter().map(|it| folder.path().join(it).metadata().unwrap().len());
         assert!(lengths.sum::<u64>() <= 550_000);
+    }
+
+    #[test]
+    fn a_recording_ends_with_whole_files_when_the_disk_is_nearly_full() {
+        let folder = tempfile::tempdir().unwrap();
+        let out = folder.path().join("a.gz");
+        let mut recorder = Recorder::create(&out, RecordOptions::default()).unwrap();
+        record(&mut recorder, 0..100);
+        recorder.reserve_bytes = u64::MAX;
+        let line = RecordingLine::Text { connection: 0, text: b"{}" };
+        recorder.flush().unwrap();
+        let error = recorder.write(100, &line).unwrap_err();
+        assert_eq!(error.kind(), io::ErrorKind::StorageFull);
+        assert!(error.to_string().contains("101 messages are in"), "{error}");
+        assert_eq!(read(&out).unwrap().lines().count(), 101);
     }
 
     #[test]

@@ -6,6 +6,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use tokio::time::{Instant, sleep, sleep_until};
+use tokio_tungstenite::tungstenite::Message;
 
 use super::error::Error;
 use super::rest::RestClient;
@@ -15,44 +16,38 @@ use super::socket::Socket;
 /// kernel's buffers until it has taken over.
 const OVERLAP: Duration = Duration::from_secs(1);
 
-/// The parameters of the replacement connection.
-pub(super) struct RenewalPlan {
-    pub(super) url: String,
-    /// The messages to send once it is open, and the interval between them.
-    pub(super) texts: Vec<String>,
-    pub(super) send_interval: Duration,
-    /// The delay before it is opened.
-    pub(super) wait: Duration,
-}
-
-pub(super) struct Renewal(RenewalState);
-
-enum RenewalState {
+pub(super) enum Renewal {
     Opening(Pin<Box<dyn Future<Output = Result<Socket, Error>>>>),
     Open(Option<Box<Socket>>, Instant),
 }
 
 impl Renewal {
-    pub(super) fn begin(rest: Rc<RestClient>, next: RenewalPlan) -> Renewal {
-        Renewal(RenewalState::Opening(Box::pin(async move {
-            let RenewalPlan { url, texts, send_interval, wait } = next;
+    /// Opens the connection after `wait`, and sends the texts with `send_interval` between them.
+    pub(super) fn begin(
+        rest: Rc<RestClient>,
+        url: String,
+        wait: Duration,
+        texts: Vec<String>,
+        send_interval: Duration,
+    ) -> Renewal {
+        Renewal::Opening(Box::pin(async move {
             let mut socket = rest.open(&url, wait).await?;
             for text in texts {
-                socket.send(text).await?;
+                socket.send(Message::text(text)).await?;
                 sleep(send_interval).await;
             }
             Ok(socket)
-        })))
+        }))
     }
 
     /// Waits until the new connection can take over. Cancel-safe, but must not be called again after it has
     /// returned.
     async fn ready(&mut self) -> Result<Box<Socket>, Error> {
-        if let RenewalState::Opening(opening) = &mut self.0 {
+        if let Renewal::Opening(opening) = self {
             let socket = opening.await?;
-            self.0 = RenewalState::Open(Some(Box::new(socket)), Instant::now() + OVERLAP);
+            *self = Renewal::Open(Some(Box::new(socket)), Instant::now() + OVERLAP);
         }
-        if let RenewalState::Open(socket, until) = &mut self.0 {
+        if let Renewal::Open(socket, until) = self {
             sleep_until(*until).await;
             if let Some(socket) = socket.take() {
                 return Ok(socket);
@@ -63,9 +58,9 @@ impl Renewal {
 
     /// Returns the new connection if it is open. Used when the old one closes early.
     pub(super) fn take_open(self) -> Option<Box<Socket>> {
-        match self.0 {
-            RenewalState::Opening(_) => None,
-            RenewalState::Open(socket, _) => socket,
+        match self {
+            Renewal::Opening(_) => None,
+            Renewal::Open(socket, _) => socket,
         }
     }
 }

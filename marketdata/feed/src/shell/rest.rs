@@ -13,7 +13,7 @@ use tokio::sync::Semaphore;
 
 use super::clock::{now_ns, sleep_until_ns};
 use super::error::Error;
-use super::http::{HttpOptions, Pool, Response};
+use super::http::{HttpClient, HttpOptions, Response};
 use super::net::{Net, Target};
 use super::socket::Socket;
 use crate::adapter::{Limits, Venue};
@@ -45,7 +45,7 @@ static WEIGHTS: Mutex<BTreeMap<(String, &str), Weights>> = Mutex::new(BTreeMap::
 
 pub(crate) struct RestClient {
     net: Net,
-    pool: Pool,
+    http: HttpClient,
     blocked: BlockedHosts,
     options: HttpOptions,
     market: &'static str,
@@ -69,8 +69,8 @@ impl RestClient {
         venue: &dyn Venue,
     ) -> RestClient {
         RestClient {
+            http: HttpClient::new(net.clone()),
             net,
-            pool: Pool::default(),
             blocked,
             options,
             market: venue.market(),
@@ -134,7 +134,7 @@ impl RestClient {
 
     async fn send(&self, url: &str) -> Result<Response, Error> {
         let host = Target::parse(url)?.authority;
-        let response = self.pool.get(&self.net, url, self.options).await?;
+        let response = self.http.get(url, self.options).await?;
         let Response { status, retry_after_s, used_weight, .. } = response;
         self.with_weights(&host, |weights| {
             weights.address.handle_response(now_ns(), status, retry_after_s, used_weight);

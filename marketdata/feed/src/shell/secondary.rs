@@ -11,7 +11,7 @@ use tokio::time::Instant;
 use tokio_tungstenite::tungstenite::Utf8Bytes;
 
 use super::backoff::Backoff;
-use super::renewal::{Renewal, RenewalPlan, ready};
+use super::renewal::{Renewal, ready};
 use super::rest::RestClient;
 use super::socket::{Incoming, Socket};
 use crate::message::{Item, ParsedMessage};
@@ -105,11 +105,7 @@ impl SecondaryConnection {
     /// `began` is when the last connection was opened or attempted.
     fn renew(&mut self, began: Instant) -> Renewal {
         let wait = Duration::from_millis(self.backoff.replaced(lasted_ms(began)));
-        let (url, texts, apart) = (self.url.clone(), Vec::new(), Duration::ZERO);
-        Renewal::begin(
-            Rc::clone(&self.rest),
-            RenewalPlan { url, texts, send_interval: apart, wait },
-        )
+        Renewal::begin(Rc::clone(&self.rest), self.url.clone(), wait, Vec::new(), Duration::ZERO)
     }
 }
 

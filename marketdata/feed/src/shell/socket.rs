@@ -11,6 +11,7 @@ use tokio_tungstenite::tungstenite::{self, Bytes, Message, Utf8Bytes};
 use tokio_tungstenite::{WebSocketStream, client_async_with_config};
 
 use super::error::Error;
+use super::http::number;
 use super::net::{AGENT, Duplex, Net, Target};
 
 /// Longest message that is read: a venue's snapshots are below 1 MiB.
@@ -70,34 +71,23 @@ impl Socket {
         }
     }
 
-    pub(crate) async fn send(&mut self, text: String) -> Result<(), Error> {
-        self.write(Message::text(text)).await
-    }
-
-    pub(crate) async fn ping(&mut self) -> Result<(), Error> {
-        self.write(Message::Ping(Bytes::new())).await
+    pub(crate) async fn send(&mut self, message: Message) -> Result<(), Error> {
+        let written = timeout(WRITE_TIMEOUT, self.inner.send(message)).await;
+        written.map_err(|_| Error::Timeout { what: "sending" })?.map_err(failed)
     }
 
     /// Sends a close frame, and ignores any error.
     pub(crate) async fn close(mut self) {
         let _ = timeout(Duration::from_millis(200), self.inner.close(None)).await;
     }
-
-    async fn write(&mut self, message: Message) -> Result<(), Error> {
-        let written = timeout(WRITE_TIMEOUT, self.inner.send(message)).await;
-        written.map_err(|_| Error::Timeout { what: "sending" })?.map_err(failed)
-    }
 }
 
 fn failed(error: tungstenite::Error) -> Error {
     match error {
-        tungstenite::Error::Http(response) => {
-            let retry_after = response.headers().get(RETRY_AFTER).and_then(|it| it.to_str().ok());
-            Error::Rejected {
-                status: response.status().as_u16(),
-                retry_after_s: retry_after.and_then(|it| it.trim().parse().ok()),
-            }
-        }
+        tungstenite::Error::Http(response) => Error::Rejected {
+            status: response.status().as_u16(),
+            retry_after_s: number(response.headers(), RETRY_AFTER.as_str()),
+        },
         error => Error::WebSocket(Box::new(error)),
     }
 }

@@ -8,7 +8,7 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, TrySendError, sync
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
-use super::record::{EncodedLine, RecordOptions, Recorder, RecordingLine};
+use super::record::{EncodedLine, RecordOptions, Recorder, RecordingLine, Saved};
 
 /// Limits of the queue to the recorder, in lines and in bytes.
 const QUEUE_LINES_MAX: usize = 65_536;
@@ -20,7 +20,7 @@ const FLUSH_EVERY: Duration = Duration::from_secs(1);
 pub struct BackgroundRecorder {
     lines: Option<SyncSender<EncodedLine>>,
     queued_bytes: Arc<AtomicU64>,
-    thread: Option<JoinHandle<io::Result<()>>>,
+    thread: Option<JoinHandle<io::Result<Saved>>>,
     /// The number of lines dropped since the last one that was queued.
     lost_now: u64,
     lost_ever: u64,
@@ -61,7 +61,7 @@ impl BackgroundRecorder {
     }
 
     /// Writes what is queued, and ends the file.
-    pub fn finish(mut self) -> io::Result<()> {
+    pub fn finish(mut self) -> io::Result<Saved> {
         if self.lost_now > 0 {
             let count = self.lost_now;
             let lost = RecordingLine::Lost { count }.encode(super::clock::now_ns());
@@ -92,12 +92,12 @@ impl BackgroundRecorder {
         }
     }
 
-    fn join(&mut self) -> io::Result<()> {
+    fn join(&mut self) -> io::Result<Saved> {
         self.lines = None;
         match self.thread.take().map(JoinHandle::join) {
             Some(Ok(done)) => done,
             Some(Err(_)) => Err(io::Error::other("the recorder panicked")),
-            None => Ok(()),
+            None => Err(io::Error::other("the recorder has stopped")),
         }
     }
 }
@@ -112,7 +112,7 @@ fn write_all(
     mut recorder: Recorder,
     lines: &Receiver<EncodedLine>,
     queued_bytes: &AtomicU64,
-) -> io::Result<()> {
+) -> io::Result<Saved> {
     let mut flushed = Instant::now();
     let mut is_flushed = true;
     loop {

@@ -42,15 +42,21 @@ pub(super) fn run(shared: &Shared, log: &Log, mut lines: Lines, resend_messages:
     while !shared.is_stopping() {
         let ended = thread::scope(|scope| {
             let Resumed { start, reader, needs_new_session, is_unsaved } = log.resume()?;
-            let translation = Translation {
+            let now = Instant::now();
+            let mut feed = Feed {
                 shared,
                 log,
                 reader,
                 last: start.facts,
                 resend_messages,
                 has_warned: false,
+                lines: &mut lines,
+                scope,
+                saving: None,
+                can_continue: true,
+                heartbeat_at: now,
+                burst: (now, 0),
             };
-            let mut feed = Feed::new(translation, &mut lines, scope);
             feed.catch_up(start, needs_new_session, is_unsaved)?;
             feed.run()
         });
@@ -69,18 +75,26 @@ pub(super) fn run(shared: &Shared, log: &Log, mut lines: Lines, resend_messages:
     }
 }
 
-/// Reads the log.
-struct Translation<'a> {
-    shared: &'a Shared,
-    log: &'a Log,
+/// Reads the log, and sends its translation.
+struct Feed<'a, 'scope> {
+    shared: &'scope Shared,
+    log: &'scope Log,
     reader: EventReader,
     /// The last command that was translated.
     last: SnapshotFacts,
     resend_messages: u64,
     has_warned: bool,
+    lines: &'a mut Lines,
+    scope: &'scope Scope<'scope, 'a>,
+    saving: Option<ScopedJoinHandle<'scope, ()>>,
+    /// Whether the files allow a later start to continue the session.
+    can_continue: bool,
+    heartbeat_at: Instant,
+    /// The current millisecond, and the packets that were sent in it.
+    burst: (Instant, u32),
 }
 
-impl Translation<'_> {
+impl Feed<'_, '_> {
     /// Translates a batch of whole commands. Returns false if there was none.
     fn translate(&mut self, state: &mut FeedState) -> Result<bool> {
         let (FeedState { translator, messages }, last, log) =
@@ -116,45 +130,6 @@ impl Translation<'_> {
             );
         }
     }
-}
-
-/// The same events give the same name on every node. Another exchange, or another format, gives another one.
-fn session_name(log: &Log, events_hash: u64) -> Session {
-    let cluster = log.identity.cluster;
-    Session::of_hash(
-        [cluster as u64, (cluster >> 64) as u64, SCHEMA].into_iter().fold(events_hash, mix),
-    )
-}
-
-struct Feed<'a, 'scope> {
-    translation: Translation<'scope>,
-    lines: &'a mut Lines,
-    scope: &'scope Scope<'scope, 'a>,
-    saving: Option<ScopedJoinHandle<'scope, ()>>,
-    /// Whether the files allow a later start to continue the session.
-    can_continue: bool,
-    heartbeat_at: Instant,
-    /// The current millisecond, and the packets that were sent in it.
-    burst: (Instant, u32),
-}
-
-impl<'a, 'scope> Feed<'a, 'scope> {
-    fn new(
-        translation: Translation<'scope>,
-        lines: &'a mut Lines,
-        scope: &'scope Scope<'scope, 'a>,
-    ) -> Self {
-        let now = Instant::now();
-        Feed {
-            translation,
-            lines,
-            scope,
-            saving: None,
-            can_continue: true,
-            heartbeat_at: now,
-            burst: (now, 0),
-        }
-    }
 
     /// Translates the log up to its end without sending, and then lets the servers see the result.
     fn catch_up(
@@ -163,7 +138,8 @@ impl<'a, 'scope> Feed<'a, 'scope> {
         needs_new_session: bool,
         is_unsaved: bool,
     ) -> Result<()> {
-        let (shared, log) = (self.translation.shared, self.translation.log);
+        let shared = self.shared;
+        let log = self.log;
         let mut state = FeedState { translator: start.translator, ..FeedState::default() };
         if is_unsaved && !needs_new_session {
             self.save_first(&state)?;
@@ -171,10 +147,10 @@ impl<'a, 'scope> Feed<'a, 'scope> {
         if let Some((session, next)) = state.translator.position() {
             state.messages.continue_session(session, next);
         }
-        while self.translation.translate(&mut state)? {
+        while self.translate(&mut state)? {
             anyhow::ensure!(!shared.is_stopping(), "stopped while it was starting");
             state.messages.skip_unsent();
-            if self.translation.reader.is_drained() {
+            if self.reader.is_drained() {
                 break;
             }
         }
@@ -191,8 +167,8 @@ impl<'a, 'scope> Feed<'a, 'scope> {
 
     /// Begins a session whose name was never used, because sent messages may be missing from the log.
     fn begin_new_session(&mut self, state: &mut FeedState) -> Result<()> {
-        let last = self.translation.last;
-        let name = session_name(self.translation.log, mix(last.events_hash, platform::now_ns()));
+        let last = self.last;
+        let name = session_name(self.log, mix(last.events_hash, platform::now_ns()));
         state.messages = Default::default();
         state.translator.begin_session(
             name,
@@ -205,31 +181,32 @@ impl<'a, 'scope> Feed<'a, 'scope> {
 
     /// Replaces all saved files by this state.
     fn save_first(&mut self, state: &FeedState) -> Result<()> {
-        let log = self.translation.log;
+        let log = self.log;
         log.forget()?;
-        self.can_continue =
-            warn_if_unsaved(log.save(&self.translation.last, &state.translator.save()));
+        self.can_continue = warn_if_unsaved(log.save(&self.last, &state.translator.save()));
         Ok(())
     }
 
     fn run(mut self) -> Result<()> {
-        let (shared, log) = (self.translation.shared, self.translation.log);
+        let shared = self.shared;
+        let log = self.log;
         while !shared.is_stopping() {
-            let before = self.translation.last.sequence;
-            let has_read = self.translation.translate(&mut shared.state())?;
+            let before = self.last.sequence;
+            let has_read = self.translate(&mut shared.state())?;
             let is_leader = self.send();
             if self.saving.as_ref().is_none_or(|it| it.is_finished())
                 && shared.wants_save.swap(false, Ordering::AcqRel)
             {
-                let (last, bytes) = (self.translation.last, shared.state().translator.save());
+                let last = self.last;
+                let bytes = shared.state().translator.save();
                 let save = move || _ = warn_if_unsaved(log.save(&last, &bytes));
                 self.saving = thread::Builder::new()
                     .name("itch save".to_owned())
                     .spawn_scoped(self.scope, save)
                     .ok();
             }
-            let reader = &self.translation.reader;
-            let is_busy = self.translation.last.sequence - before >= BUSY_COMMANDS;
+            let reader = &self.reader;
+            let is_busy = self.last.sequence - before >= BUSY_COMMANDS;
             if is_leader && is_busy && reader.is_drained() {
                 thread::sleep(BUSY_INTERVAL);
             } else if is_leader {
@@ -247,8 +224,8 @@ impl<'a, 'scope> Feed<'a, 'scope> {
 
     /// Sends the new messages, or a heartbeat if one is due. Returns false on a follower, which sends nothing.
     fn send(&mut self) -> bool {
-        let shared = self.translation.shared;
-        let is_leader = self.translation.log.exchange.is_leader();
+        let shared = self.shared;
+        let is_leader = self.log.exchange.is_leader();
         shared.metrics.is_sending.store(is_leader, Ordering::Relaxed);
         self.lines.check(&shared.metrics);
         if !is_leader {
@@ -271,7 +248,7 @@ impl<'a, 'scope> Feed<'a, 'scope> {
     }
 
     fn next_packet(&self) -> Option<Vec<u8>> {
-        let mut state = self.translation.shared.state();
+        let mut state = self.shared.state();
         match state.messages.has_unsent() {
             true => state.messages.next_packet(),
             false => state.messages.heartbeat().filter(|_| Instant::now() >= self.heartbeat_at),
@@ -281,7 +258,7 @@ impl<'a, 'scope> Feed<'a, 'scope> {
     /// Waits until the next packet may be sent. Returns the time.
     fn pace(&mut self) -> Instant {
         if self.burst.1 >= PACKETS_PER_MILLISECOND {
-            self.lines.flush(&self.translation.shared.metrics);
+            self.lines.flush(&self.shared.metrics);
             thread::sleep(MILLISECOND.saturating_sub(self.burst.0.elapsed()));
         }
         let now = Instant::now();
@@ -293,19 +270,28 @@ impl<'a, 'scope> Feed<'a, 'scope> {
     }
 
     fn finish(mut self) -> Result<()> {
-        let (shared, log, began) = (self.translation.shared, self.translation.log, Instant::now());
-        while began.elapsed() < FINISH_TIMEOUT && self.translation.translate(&mut shared.state())? {
+        let shared = self.shared;
+        let log = self.log;
+        let began = Instant::now();
+        while began.elapsed() < FINISH_TIMEOUT && self.translate(&mut shared.state())? {
             self.send();
         }
         // A panic has been printed already.
         let _ = self.saving.take().map(ScopedJoinHandle::join);
-        let is_saved =
-            warn_if_unsaved(log.save(&self.translation.last, &shared.state().translator.save()));
+        let is_saved = warn_if_unsaved(log.save(&self.last, &shared.state().translator.save()));
         if is_saved && self.can_continue && !log.is_replicated {
             log.mark(true)?;
         }
         Ok(())
     }
+}
+
+/// The same events give the same name on every node. Another exchange, or another format, gives another one.
+fn session_name(log: &Log, events_hash: u64) -> Session {
+    let cluster = log.identity.cluster;
+    Session::of_hash(
+        [cluster as u64, (cluster >> 64) as u64, SCHEMA].into_iter().fold(events_hash, mix),
+    )
 }
 
 /// Returns whether it was saved. The feed goes on either way.

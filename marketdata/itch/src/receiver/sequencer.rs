@@ -183,8 +183,7 @@ impl Position {
             new.for_each(|(number, message)| deliver(self.session, number, message));
             self.next = packet.end;
             // If a gap is left, its request need not wait.
-            (self.request_at, self.requests) =
-                (Some(now).filter(|_| self.next < self.known_end), 0);
+            (self.request_at, self.requests) = ((self.next < self.known_end).then_some(now), 0);
         }
     }
 }

@@ -176,10 +176,6 @@ impl Book {
         BookCopy(real.chain(self.synthetic.iter().map(|it| (u64::MAX, it))).collect())
     }
 
-    pub(super) fn note_change(&mut self, sequence: Sequence) {
-        self.last_change = sequence;
-    }
-
     pub(super) fn apply(&mut self, event: &Event, ids: &mut IdSource, out: &mut ChangeList) {
         match event {
             Event::InstrumentDefined(it) if it.definition.status.is_auction() => self.collect(out),
@@ -442,10 +438,6 @@ impl Book {
             order.id = if order.priority == 0 || self.is_collecting { 0 } else { id.0 };
         }
         self.synthetic = SyntheticOrders::new(self.synthetic.book, ids);
-    }
-
-    pub(super) fn begin_restore(&mut self, sequence: Sequence, is_collecting: bool) {
-        (self.last_change, self.is_collecting) = (sequence, is_collecting);
     }
 
     pub(super) fn restore(&mut self, restored: &RestoredOrder) {

@@ -19,11 +19,9 @@ def binary() -> Path:
         if not Path(named).is_file():
             raise FileNotFoundError(f"OUTCRY_BINARY is set to {named}, which is not a file")
         return Path(named)
-    schemes = ["", "posix_user"]
-    for scheme in schemes:
-        paths = sysconfig.get_path("scripts", scheme) if scheme else sysconfig.get_path("scripts")
-        if (Path(paths) / _NAME).is_file():
-            return Path(paths) / _NAME
+    for folder in (sysconfig.get_path("scripts"), sysconfig.get_path("scripts", "posix_user")):
+        if Path(folder, _NAME).is_file():
+            return Path(folder, _NAME)
     found = shutil.which(_NAME)
     if found is None:
         raise FileNotFoundError(

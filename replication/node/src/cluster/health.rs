@@ -27,7 +27,7 @@ pub struct Health {
     pub is_equal: Option<(u64, bool)>,
 }
 
-/// A node's current capabilities and progress. Nodes of the release `5ab5ab2` do not send this.
+/// A node's current capabilities and progress.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct NodeStatus {
     /// The newest version of the rules that it implements.

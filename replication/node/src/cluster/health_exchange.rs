@@ -2,6 +2,7 @@
 //! The same log must give the same state on every node. If it does not, a node is faulty, and that is logged.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use replication::NodeId;
@@ -10,7 +11,7 @@ use tracing::{error, warn};
 
 use super::clocks::Clocks;
 use super::health::{HASHES, Health, IndexRange, StateHash};
-use super::status::ClusterStatus;
+use super::status::{ClusterStatus, try_lock};
 
 /// The interval between reports to each node.
 const PERIOD: Duration = Duration::from_millis(500);
@@ -92,7 +93,7 @@ fn is_outvoted(ours: &VecDeque<StateHash>, others: &BTreeMap<NodeId, Health>) ->
 
 /// Sends this node's health reports, and receives those of the others.
 pub(super) struct HealthExchange {
-    cluster_status: ClusterStatus,
+    cluster_status: Arc<ClusterStatus>,
     due: Instant,
     /// The end of the last iteration.
     polled_at: Instant,
@@ -101,7 +102,7 @@ pub(super) struct HealthExchange {
 }
 
 impl HealthExchange {
-    pub(super) fn new(cluster_status: ClusterStatus) -> HealthExchange {
+    pub(super) fn new(cluster_status: Arc<ClusterStatus>) -> HealthExchange {
         let now = Instant::now();
         HealthExchange { cluster_status, due: now, polled_at: now, logged: Vec::new() }
     }
@@ -118,7 +119,7 @@ impl HealthExchange {
         if now < self.due {
             return None;
         }
-        let ours = self.cluster_status.try_lock_hashes()?;
+        let ours = try_lock(&self.cluster_status.hashes)?;
         self.due = now + PERIOD;
         Some(put(platform::now_ns(), self.cluster_status.venue(), span, ours.iter().copied()))
     }
@@ -139,7 +140,7 @@ impl HealthExchange {
         }
         // If a lock is busy, the report is dropped: another one will come.
         let (ours, others) =
-            (self.cluster_status.try_lock_hashes(), self.cluster_status.try_lock_others());
+            (try_lock(&self.cluster_status.hashes), try_lock(&self.cluster_status.others));
         let (Some(ours), Some(mut others)) = (ours, others) else { return Ok(true) };
         health.is_equal = compare(&ours, &health.hashes);
         let differs = health.is_equal.filter(|(_, is_equal)| !is_equal);

@@ -1,19 +1,23 @@
 //! The connections to the other nodes of a cluster.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
+use bus::NodeFile;
 use replication::transport::TransportWaker;
 use replication::{
-    ELECTION_TIMEOUT_MIN_NS, LinkEvent, LinkKey, LinkRejection, NodeId, Replication, Status,
-    Transport, TransportOptions,
+    ELECTION_TIMEOUT_MIN_NS, Encryption, LinkEvent, LinkKey, LinkRejection, NodeId, Replication,
+    Status, Transport, TransportOptions,
 };
 use tracing::warn;
 
 use super::clocks::Clocks;
 use super::config::ClusterConfig;
+use super::encryption;
 use super::health::{IndexRange, NodeStatus};
 use super::health_exchange::HealthExchange;
 use super::received_snapshot::{self, is_disk_full};
@@ -47,7 +51,7 @@ pub struct Links {
     snapshot_sender: Option<SnapshotSender>,
     /// When each of the other nodes last sent a message.
     last_message_at: BTreeMap<NodeId, Instant>,
-    cluster_status: ClusterStatus,
+    cluster_status: Arc<ClusterStatus>,
     statuses: StatusExchange,
     clocks: Clocks,
     clock_error: i64,
@@ -71,7 +75,7 @@ impl Links {
             health_exchange: None,
             snapshot_sender: None,
             last_message_at: BTreeMap::new(),
-            cluster_status: ClusterStatus::default(),
+            cluster_status: Arc::default(),
             statuses: StatusExchange::new(),
             clocks: Clocks::default(),
             clock_error: 0,
@@ -87,6 +91,18 @@ impl Links {
         Ok(self.transport.cluster())
     }
 
+    /// Resolves [`Encryption::Auto`] by the data folder. A folder that is about to join first records what it has learned.
+    pub(crate) fn resolve_encryption(&mut self, data: &Path) -> Result<()> {
+        if !NodeFile::exists(data) {
+            encryption::record(data, self.transport.encryption())?;
+        }
+        if self.config.encryption == Encryption::Auto {
+            self.config.encryption = encryption::recorded(data);
+            self.transport.set_encryption(self.config.encryption);
+        }
+        Ok(())
+    }
+
     /// Whether any other node that belongs to a cluster responds within this time.
     pub fn finds_existing_cluster(&mut self, time: Duration) -> Result<bool> {
         let until = Instant::now() + time;
@@ -98,8 +114,8 @@ impl Links {
     }
 
     /// Downloads another node's snapshot, for a log that ends before those of the others begin. The next
-    /// [`crate::Node::open_linked`] starts from it. An error of `may_wait` ends the wait. `on_disk_full` is told when
-    /// a wait for space begins and ends.
+    /// [`crate::Node::open_with_early_readers`] starts from it. An error of `may_wait` ends the wait.
+    /// `on_disk_full` is told when a wait for space begins and ends.
     pub fn receive_snapshot(
         &mut self,
         gap: LogGap,
@@ -107,6 +123,7 @@ impl Links {
         mut may_wait: impl FnMut() -> Result<()>,
         on_disk_full: impl Fn(bool),
     ) -> Result<()> {
+        self.resolve_encryption(&options.data)?;
         let mut receiver = SnapshotReceiver::new(gap.leader, gap.first_index);
         let mut damaged_nodes = BTreeSet::new();
         loop {
@@ -196,10 +213,10 @@ impl Links {
         transport.set_rules(flags.rules.load(Ordering::Relaxed));
         let (now, mut echoes) = (Instant::now(), Vec::new());
         transport.receive(|node, event| match event {
-            LinkEvent::Message([RECOVER]) => recover(log, flags),
+            LinkEvent::Message([RECOVER]) => recover(log),
             LinkEvent::Message(message) if StatusExchange::is_status_message(message) => {
                 if let Some(text) = StatusExchange::announcement(message)
-                    && let Some(mut all) = try_lock(&cluster_status.shared.announcements)
+                    && let Some(mut all) = try_lock(&cluster_status.announcements)
                 {
                     all.insert(node, text.to_owned());
                 }
@@ -244,7 +261,7 @@ impl Links {
             has_history_database: flags.has_history_database.load(Ordering::Relaxed),
             missing_sources: flags.missing_sources(),
         };
-        let mut announcement = try_lock(&self.cluster_status.shared.announcement);
+        let mut announcement = try_lock(&self.cluster_status.announcement);
         if announcement.as_mut().is_some_and(|it| std::mem::take(&mut it.1)) {
             self.statuses.ping_soon();
         }
@@ -268,7 +285,7 @@ impl Links {
     /// Starts to exchange health reports, which are stored in `cluster_status`, and to serve snapshot requests.
     pub(crate) fn report_to(
         &mut self,
-        cluster_status: &ClusterStatus,
+        cluster_status: &Arc<ClusterStatus>,
         snapshot_sender: SnapshotSender,
     ) {
         self.health_exchange = Some(HealthExchange::new(cluster_status.clone()));
@@ -373,9 +390,9 @@ impl Links {
 }
 
 /// Begins a new history from this node's log, unless there is a leader again.
-pub(super) fn recover(log: &mut dyn Replication, flags: &Flags) -> Result<(), store::Error> {
+pub(super) fn recover(log: &mut dyn Replication) -> Result<(), store::Error> {
     if log.status().leadership.leader.is_none() {
         warn!("an operator recovers the cluster: it goes on from this node's log");
     }
-    log.recover(flags.rules.load(Ordering::Relaxed) >= protocol::rules::RULES_EPOCHS)
+    log.recover()
 }

@@ -3,6 +3,7 @@
 //! | files | purpose |
 //! |---|---|
 //! | `config`, `links` | cluster configuration; connections to the other nodes |
+//! | `encryption` | whether the cluster requires encrypted links |
 //! | `status`, `status_publisher`, `view`, `status_logger` | cluster status: shared and logged |
 //! | `health`, `health_exchange` | comparison of clocks, versions and state hashes between nodes |
 //! | `status_exchange` | round trip times, and each node's current capabilities |
@@ -12,6 +13,7 @@
 
 mod clocks;
 pub(crate) mod config;
+pub(crate) mod encryption;
 pub(crate) mod health;
 mod health_exchange;
 mod lag;

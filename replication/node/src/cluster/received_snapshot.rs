@@ -207,10 +207,10 @@ pub(crate) fn install(shared: &Shared, options: &NodeOptions) -> Result<()> {
             storage.unlink(&segment::path(&data_dir.log, kind, number))?;
         }
     }
-    let snapshots = Snapshots::open(Arc::clone(storage), &data_dir.snapshots, shared.identity)?;
+    let snapshots = shared.snapshots_in(&data_dir.snapshots)?;
     snapshots.write(&SnapshotFacts { identity: shared.identity, ..facts }, state)?;
     if let Some((facts, history)) = history {
-        let views = Snapshots::open(Arc::clone(storage), &data_dir.views, shared.identity)?;
+        let views = shared.snapshots_in(&data_dir.views)?;
         // The old snapshots are of no use without their log, and their history files may be replaced.
         views.remove(&views.list()?)?;
         if !history_files.is_empty() {

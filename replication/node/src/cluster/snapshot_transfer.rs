@@ -6,8 +6,7 @@
 //!   | 129 | snapshot  | offset | first index |      request; snapshot 0: the newest
 //!   | 130 | snapshot  | offset | length | part …    response; length 0: there is none
 //! ```
-//! `first index` is where the leader's log begins: the snapshot must reach it. The release `5ab5ab2` does not
-//! send it, and gets no history.
+//! `first index` is where the leader's log begins: the snapshot must reach it.
 
 use std::collections::BTreeSet;
 use std::ops::Bound;
@@ -83,23 +82,18 @@ pub(crate) struct SnapshotSource {
 
 impl SnapshotSource {
     /// A snapshot that reaches `first_index`, with its history. If there is none, a new one is made.
-    pub(crate) fn state(&self, first_index: Option<u64>) -> Result<Vec<u8>> {
+    pub(crate) fn state(&self, first_index: u64) -> Result<Vec<u8>> {
         let SnapshotSource { storage, data_dir, request_snapshot } = self;
-        if let Some(first_index) = first_index {
-            let deadline = Instant::now() + NEW_SNAPSHOT_TIMEOUT;
-            let mut state = received_snapshot::export_with_history(storage, data_dir, first_index)?;
-            if state.is_none() {
-                request_snapshot();
-            }
-            while state.is_none() && Instant::now() < deadline {
-                thread::sleep(NEW_SNAPSHOT_POLL);
-                state = received_snapshot::export_with_history(storage, data_dir, first_index)?;
-            }
-            if let Some(state) = state {
-                return Ok(state);
-            }
+        let deadline = Instant::now() + NEW_SNAPSHOT_TIMEOUT;
+        let mut state = received_snapshot::export_with_history(storage, data_dir, first_index)?;
+        if state.is_none() {
+            request_snapshot();
         }
-        received_snapshot::export(storage, data_dir)
+        while state.is_none() && Instant::now() < deadline {
+            thread::sleep(NEW_SNAPSHOT_POLL);
+            state = received_snapshot::export_with_history(storage, data_dir, first_index)?;
+        }
+        state.map_or_else(|| received_snapshot::export(storage, data_dir), Ok)
     }
 }
 
@@ -117,7 +111,7 @@ struct SenderThread {
 }
 
 /// The requesting node, the snapshot, the offset, and the first index.
-type PartRequest = (NodeId, u64, u64, Option<u64>);
+type PartRequest = (NodeId, u64, u64, u64);
 
 impl SnapshotSender {
     pub(crate) fn new(source: SnapshotSource) -> SnapshotSender {
@@ -128,10 +122,11 @@ impl SnapshotSender {
     pub(crate) fn handle_message(&mut self, from: NodeId, message: &[u8]) -> bool {
         if message.first() == Some(&REQUEST)
             && let (Some(snapshot), Some(offset)) = (number(message, 1), number(message, 9))
+            && let Some(first_index) = number(message, 17)
         {
             let thread = self.thread.get_or_insert_with(|| start(self.source.clone()));
             // If the queue is full, the node gets no response and retries.
-            let _ = thread.requests.try_send((from, snapshot, offset, number(message, 17)));
+            let _ = thread.requests.try_send((from, snapshot, offset, first_index));
             return true;
         }
         matches!(message.first(), Some(&REQUEST | &RESPONSE))

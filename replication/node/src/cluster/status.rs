@@ -2,17 +2,15 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, TryLockError};
+use std::sync::{Mutex, MutexGuard, PoisonError, TryLockError};
 use std::time::{Duration, Instant};
 
+use protocol::rules::RULES_PREVIOUS_RELEASE;
 use replication::{MemberStatus, NodeId};
 use status::Lag;
 
 use super::health::{Health, StateHash, remember};
 use super::view::ClusterView;
-
-/// The version of the rules in the release `5ab5ab2`, which does not report it.
-const RULES_OF_SILENT_NODES: u32 = 3;
 
 /// An operator's request to the log's thread.
 #[derive(Debug, Clone, Copy)]
@@ -23,13 +21,8 @@ pub(crate) enum Request {
 }
 
 /// The cluster status, shared between the log's thread and other threads.
-#[derive(Clone, Default)]
-pub struct ClusterStatus {
-    pub(super) shared: Arc<SharedStatus>,
-}
-
 #[derive(Default)]
-pub(super) struct SharedStatus {
+pub(crate) struct ClusterStatus {
     pub(super) view: Mutex<ClusterView>,
     /// Only the newest request is kept. The requester checks whether it took effect.
     pub(super) request: Mutex<Option<Request>>,
@@ -45,8 +38,8 @@ pub(super) struct SharedStatus {
     venue: AtomicU64,
     secrets: AtomicU64,
     /// This node's last few state hashes.
-    hashes: Mutex<Hashes>,
-    others: Mutex<Others>,
+    pub(super) hashes: Mutex<Hashes>,
+    pub(super) others: Mutex<Others>,
     /// The text that this node's gateway sends to the other gateways, and whether it has changed.
     pub(super) announcement: Mutex<(String, bool)>,
     pub(super) announcements: Mutex<BTreeMap<NodeId, String>>,
@@ -70,53 +63,54 @@ pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 impl ClusterStatus {
-    pub fn view(&self) -> ClusterView {
-        lock(&self.shared.view).clone()
+    pub(crate) fn view(&self) -> ClusterView {
+        lock(&self.view).clone()
     }
 
     /// The part of the view that is about this node's log.
     pub(crate) fn log_status(&self) -> replication::Status {
-        lock(&self.shared.view).status
+        lock(&self.view).status
     }
 
     /// The latest health reports of the other nodes.
-    pub fn others(&self) -> Others {
-        lock(&self.shared.others).clone()
+    pub(crate) fn others(&self) -> Others {
+        lock(&self.others).clone()
     }
 
     /// Sets the hashes of the venue's configuration and of its secrets, which are sent to the other nodes.
-    pub fn set_venue_hashes(&self, venue: u64, secrets: u64) {
-        self.shared.secrets.store(secrets, Ordering::Relaxed);
-        self.shared.venue.store(venue, Ordering::Relaxed);
+    pub(crate) fn set_venue_hashes(&self, venue: u64, secrets: u64) {
+        self.secrets.store(secrets, Ordering::Relaxed);
+        self.venue.store(venue, Ordering::Relaxed);
     }
 
     pub(crate) fn venue(&self) -> u64 {
-        self.shared.venue.load(Ordering::Relaxed)
+        self.venue.load(Ordering::Relaxed)
     }
 
     pub(crate) fn secrets(&self) -> u64 {
-        self.shared.secrets.load(Ordering::Relaxed)
+        self.secrets.load(Ordering::Relaxed)
     }
 
-    /// The newest version of the rules that every member is known to implement.
-    pub fn common_rules(&self) -> u32 {
-        let view = lock(&self.shared.view);
+    /// The newest version of the rules that every member is known to implement. One that is down can return only with
+    /// the previous release or a newer one.
+    pub(crate) fn common_rules(&self) -> u32 {
+        let view = lock(&self.view);
         let rules = |it: &MemberStatus| match view.statuses.get(&it.node) {
             _ if it.node == view.own => engine::RULES_VERSION,
             Some(status) => status.rules,
-            None => RULES_OF_SILENT_NODES,
+            None => RULES_PREVIOUS_RELEASE,
         };
-        view.members.iter().map(rules).min().unwrap_or(RULES_OF_SILENT_NODES)
+        view.members.iter().map(rules).min().unwrap_or(RULES_PREVIOUS_RELEASE)
     }
 
     /// Whether at least `nodes` other nodes have reported all frames up to `index`.
     pub(crate) fn others_have(&self, nodes: usize, index: u64) -> bool {
-        let others = lock(&self.shared.others);
+        let others = lock(&self.others);
         others.values().filter(|health| health.span.last_index >= index).count() >= nodes
     }
 
     /// Whether all members of the cluster have reported the same configuration of the venue.
-    pub fn is_same_venue(&self) -> bool {
+    pub(crate) fn is_same_venue(&self) -> bool {
         let (view, others) = (self.view(), self.others());
         let is_same = |it: &MemberStatus| {
             it.node == view.own
@@ -128,49 +122,39 @@ impl ClusterStatus {
     }
 
     /// Sets the text that is sent to the other nodes, at once and then with each ping.
-    pub fn announce(&self, text: String) {
-        *lock(&self.shared.announcement) = (text, true);
+    pub(crate) fn announce(&self, text: String) {
+        *lock(&self.announcement) = (text, true);
     }
 
     /// Takes the newest text of each node that has sent one since the last call.
-    pub fn take_announcements(&self) -> Vec<String> {
-        std::mem::take(&mut *lock(&self.shared.announcements)).into_values().collect()
+    pub(crate) fn take_announcements(&self) -> Vec<String> {
+        std::mem::take(&mut *lock(&self.announcements)).into_values().collect()
     }
 
     /// Records a new state hash.
-    pub fn record_state_hash(&self, hash: StateHash) {
-        remember(&mut lock(&self.shared.hashes), hash);
-    }
-
-    /// `None` while another thread holds the lock.
-    pub(crate) fn try_lock_hashes(&self) -> Option<MutexGuard<'_, Hashes>> {
-        try_lock(&self.shared.hashes)
-    }
-
-    /// `None` while another thread holds the lock.
-    pub(crate) fn try_lock_others(&self) -> Option<MutexGuard<'_, Others>> {
-        try_lock(&self.shared.others)
+    pub(crate) fn record_state_hash(&self, hash: StateHash) {
+        remember(&mut lock(&self.hashes), hash);
     }
 
     /// Starts a read index request, and returns its id.
-    pub fn request_read_index(&self) -> u64 {
-        self.shared.read_requested.fetch_add(1, Ordering::AcqRel) + 1
+    pub(crate) fn request_read_index(&self) -> u64 {
+        self.read_requested.fetch_add(1, Ordering::AcqRel) + 1
     }
 
     /// The result of a read index request, once it is complete. A node that has executed up to this sequence has
     /// seen every command that got its response before the request.
-    pub fn read_index(&self, request_id: u64) -> Option<u64> {
-        let is_complete = self.shared.read_completed.load(Ordering::Acquire) >= request_id;
-        is_complete.then(|| self.shared.sequence.load(Ordering::Acquire))
+    pub(crate) fn read_index(&self, request_id: u64) -> Option<u64> {
+        let is_complete = self.read_completed.load(Ordering::Acquire) >= request_id;
+        is_complete.then(|| self.sequence.load(Ordering::Acquire))
     }
 
     /// Whether there has been no leader for at least a second.
-    pub fn is_leaderless(&self) -> bool {
-        self.shared.is_leaderless.load(Ordering::Relaxed)
+    pub(crate) fn is_leaderless(&self) -> bool {
+        self.is_leaderless.load(Ordering::Relaxed)
     }
 
-    pub fn lag(&self) -> Lag {
-        let confirmation = *lock(&self.shared.confirmation);
+    pub(crate) fn lag(&self) -> Lag {
+        let confirmation = *lock(&self.confirmation);
         confirmation.map_or(Lag::UNKNOWN, |Confirmation { as_of, lag_max }| Lag {
             time: as_of.elapsed(),
             max: lag_max,
@@ -178,17 +162,12 @@ impl ClusterStatus {
     }
 
     /// Whether this node and another one follow different leaders, with different histories.
-    pub fn is_split(&self) -> bool {
-        self.shared.is_split.load(Ordering::Relaxed)
-    }
-
-    /// Requests a leadership transfer. The view shows whether it took effect.
-    pub fn hand_over(&self, to: NodeId) {
-        self.request(Request::HandOver(to));
+    pub(crate) fn is_split(&self) -> bool {
+        self.is_split.load(Ordering::Relaxed)
     }
 
     pub(crate) fn request(&self, request: Request) {
-        *lock(&self.shared.request) = Some(request);
+        *lock(&self.request) = Some(request);
     }
 }
 

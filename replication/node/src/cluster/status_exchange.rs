@@ -9,8 +9,7 @@
 //! `sent` is the sender's clock, and the other fields are those of [`NodeStatus`]. `recover` comes from
 //! `outcry cluster recover`: the receiver is to continue the cluster from its own log.
 //!
-//! Nodes of the released version (commit `5ab5ab2`) ignore these messages. A ping may end with the
-//! announcement of the sender's gateway, as UTF-8.
+//! A ping may end with the announcement of the sender's gateway, as UTF-8.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::{Duration, Instant};

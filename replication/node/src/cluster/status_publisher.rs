@@ -1,5 +1,6 @@
 //! The log thread's side of the shared cluster status: it publishes the status, and carries out requests.
 
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
@@ -29,7 +30,7 @@ const ELECTIONS_PER_LAG_MAX: u32 = 5;
 const MISSING_SOURCE_TIMEOUT: Duration = Duration::from_secs(3);
 
 pub(crate) struct StatusPublisher {
-    cluster_status: ClusterStatus,
+    cluster_status: Arc<ClusterStatus>,
     logger: StatusLogger,
     read: ReadIndex,
     requested: u64,
@@ -43,9 +44,12 @@ pub(crate) struct StatusPublisher {
 }
 
 impl StatusPublisher {
-    pub(crate) fn new(cluster_status: ClusterStatus, config: &ClusterConfig) -> StatusPublisher {
+    pub(crate) fn new(
+        cluster_status: Arc<ClusterStatus>,
+        config: &ClusterConfig,
+    ) -> StatusPublisher {
         let now = Instant::now();
-        *lock(&cluster_status.shared.view) = ClusterView {
+        *lock(&cluster_status.view) = ClusterView {
             own: config.id(),
             encryption: config.encryption,
             leaderless: Some(now),
@@ -73,7 +77,7 @@ impl StatusPublisher {
         flags: &Flags,
         links: &mut Links,
     ) -> Result<(), store::Error> {
-        let shared = &self.cluster_status.shared;
+        let shared = &self.cluster_status;
         let requested = shared.read_requested.load(Ordering::Acquire);
         if requested != self.requested {
             self.requested = requested;
@@ -87,7 +91,7 @@ impl StatusPublisher {
             // The requester sees from the next leader whether the transfer worked.
             Some(Request::HandOver(node)) => drop(log.lead(node)),
             Some(Request::Remove(node)) => log.remove(node),
-            Some(Request::RecoverAt(node)) if node == links.config().id() => recover(log, flags)?,
+            Some(Request::RecoverAt(node)) if node == links.config().id() => recover(log)?,
             Some(Request::RecoverAt(node)) => links.request_recovery(node),
             None => {}
         }
@@ -105,7 +109,7 @@ impl StatusPublisher {
             self.outdone_since = None;
             return None;
         }
-        let view = try_lock(&self.cluster_status.shared.view)?;
+        let view = try_lock(&self.cluster_status.view)?;
         let is_better = |status: &NodeStatus| {
             let is_healthy =
                 !status.is_disk_full && !status.is_disk_hung && !status.is_data_missing;
@@ -137,7 +141,7 @@ impl StatusPublisher {
     /// Checks whether the leader's log begins after the end of this one. If so, this node cannot follow it.
     fn check_for_gap(&mut self, status: &Status) {
         let Some(leader) = status.leadership.leader.filter(|_| !status.is_leader) else { return };
-        let Some(others) = self.cluster_status.try_lock_others() else { return };
+        let Some(others) = try_lock(&self.cluster_status.others) else { return };
         let first_index = others.get(&leader).map_or(0, |health| health.span.first_index);
         self.gap = (first_index > status.tail.index + 1).then_some(LogGap { leader, first_index });
     }
@@ -149,7 +153,7 @@ impl StatusPublisher {
 
     fn measure_lag(&mut self, status: &Status, executed: u64, now: Instant) {
         self.lag_probes.send(now, || self.cluster_status.request_read_index());
-        if let Some(mut confirmation) = try_lock(&self.cluster_status.shared.confirmation)
+        if let Some(mut confirmation) = try_lock(&self.cluster_status.confirmation)
             && let Some(as_of) = self.lag_probes.complete(status.read, executed)
         {
             let election_timeout = Duration::from_nanos(status.election.timeout_ns);
@@ -170,11 +174,8 @@ impl StatusPublisher {
         let has_new_read_index = status.read != self.read;
         if has_new_read_index {
             self.read = status.read;
-            self.cluster_status.shared.sequence.store(status.read.sequence, Ordering::Release);
-            self.cluster_status
-                .shared
-                .read_completed
-                .store(status.read.request_id, Ordering::Release);
+            self.cluster_status.sequence.store(status.read.sequence, Ordering::Release);
+            self.cluster_status.read_completed.store(status.read.request_id, Ordering::Release);
         }
         if has_new_read_index || now.duration_since(self.refreshed_at) >= REFRESH_INTERVAL {
             self.measure_lag(&status, executed, now);
@@ -183,7 +184,7 @@ impl StatusPublisher {
             self.check_for_gap(&status);
         }
         // If the lock is busy, the change is published in the next iteration.
-        let Some(mut view) = try_lock(&self.cluster_status.shared.view) else {
+        let Some(mut view) = try_lock(&self.cluster_status.view) else {
             return has_new_read_index;
         };
         let (before, leader) = (view.status.leadership.leader, status.leadership.leader);
@@ -198,10 +199,7 @@ impl StatusPublisher {
             self.successor_epoch = view.members.iter().find_map(|member| member.successor_epoch);
             self.logger.log_members(&view, now);
             links.complete(&mut view);
-            self.cluster_status
-                .shared
-                .is_split
-                .store(view.split_from().is_some(), Ordering::Relaxed);
+            self.cluster_status.is_split.store(view.split_from().is_some(), Ordering::Relaxed);
         }
         if is_new_leader {
             // A silent leader still counts as the leader for a while, so the pause begins at its last message.
@@ -218,7 +216,7 @@ impl StatusPublisher {
         }
         let timeout = LEADERLESS_TIMEOUT.max(ELECTIONS_PER_LEADERLESS * view.election_timeout());
         let is_leaderless = view.leaderless.is_some_and(|since| now - since >= timeout);
-        let was_leaderless = &self.cluster_status.shared.is_leaderless;
+        let was_leaderless = &self.cluster_status.is_leaderless;
         if is_leaderless != was_leaderless.load(Ordering::Relaxed) {
             was_leaderless.store(is_leaderless, Ordering::Relaxed);
             if is_leaderless {

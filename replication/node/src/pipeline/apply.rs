@@ -4,8 +4,11 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use anyhow::{Context, Result};
+use bus::Waker;
 use engine::Engine;
+use protocol::Sequence;
 use protocol::epoch::Fenced;
+use replication::CommandLogSyncer;
 use store::{CursorKind, Cursors, Reader, SnapshotFacts};
 
 use super::disk_full::stalls;
@@ -14,6 +17,7 @@ use super::executed::ExecutedSlots;
 use super::frames::apply_each;
 use super::halt::Halt;
 use super::panics;
+use super::sync_gate::{SyncGate, Wait};
 use super::times::{ApplyTimes, StageTimes};
 use crate::cluster::status::ClusterStatus;
 use crate::flags::Flags;
@@ -42,6 +46,15 @@ pub struct Apply {
     is_stalled: bool,
     /// Records stage times. `None` if latency is not measured.
     times: Option<ApplyTimes>,
+    /// Set if events wait for a sync of their commands.
+    sync_gate: Option<Arc<SyncGate>>,
+    /// Wakes the thread that syncs. Without one, this stage syncs by itself.
+    sync_waker: Option<Waker>,
+    /// The newest events wait for that thread, which will notify their readers.
+    awaits_sync: bool,
+    /// The last command that has made all ids skip ahead.
+    last_skip: Option<Sequence>,
+    instrument_count: usize,
 }
 
 impl Apply {
@@ -54,6 +67,8 @@ impl Apply {
         halt: Halt,
     ) -> Apply {
         let rules = engine.rules();
+        let last_skip = engine.epochs().last_skip();
+        let instrument_count = engine.instrument_count();
         Apply {
             engine,
             events,
@@ -69,16 +84,50 @@ impl Apply {
             is_in_memory: shared.data_dir.in_memory,
             is_stalled: false,
             times: None,
+            sync_gate: None,
+            sync_waker: None,
+            awaits_sync: false,
+            last_skip,
+            instrument_count,
         }
     }
 
     /// Starts to record stage times in `times`.
     pub(crate) fn record_times_in(&mut self, times: &StageTimes) {
-        self.times = Some(ApplyTimes::new(times, self.engine.last_sequence().0));
+        let times = ApplyTimes::new(times, self.engine.last_sequence().0);
+        match &self.sync_gate {
+            Some(gate) => gate.record_times_in(times),
+            None => self.times = Some(times),
+        }
+    }
+
+    /// From now on, events are published only after a sync of this log.
+    pub(crate) fn publish_after_sync(&mut self, log: CommandLogSyncer) {
+        self.sync_gate = Some(Arc::new(SyncGate::new(log, self.cursors.clone())));
+    }
+
+    /// Leaves the syncs to the thread of this waker. Returns what that thread must sync, if anything.
+    pub(super) fn hand_over_syncs(&mut self, waker: &Waker) -> Option<Arc<SyncGate>> {
+        self.sync_waker = Some(waker.clone());
+        self.sync_gate.clone()
+    }
+
+    /// Call it when that thread has ended.
+    pub(super) fn take_back_syncs(&mut self) -> Result<()> {
+        self.sync_waker = None;
+        if let Some(gate) = &self.sync_gate {
+            gate.sync()?;
+        }
+        Ok(())
+    }
+
+    /// Whether the readers would find none of the newest events yet.
+    pub(super) fn awaits_sync(&self) -> bool {
+        self.awaits_sync
     }
 
     /// Makes retention check how much of the log the other nodes have before it removes segments.
-    pub(crate) fn set_cluster_status(&mut self, cluster_status: &ClusterStatus) {
+    pub(crate) fn set_cluster_status(&mut self, cluster_status: &Arc<ClusterStatus>) {
         self.snapshot_writer.retention.cluster_status = Some(cluster_status.clone());
     }
 
@@ -138,6 +187,8 @@ impl Apply {
         if applied {
             self.publish()?;
             self.save_new_fence()?;
+            self.save_new_skip()?;
+            self.save_new_instruments()?;
             self.publish_applied();
             self.snapshot_if_rules_changed()?;
             if self.flags.needs_live_snapshot.load(Ordering::Relaxed) && !self.is_stalled {
@@ -162,16 +213,35 @@ impl Apply {
     }
 
     fn publish(&mut self) -> Result<()> {
-        let Apply { events, cursors, times, .. } = self;
-        let published = match times {
-            None => events.publish(cursors, |_| ()),
-            Some(times) => {
+        let Apply { events, cursors, times, sync_gate, .. } = self;
+        let published = match (sync_gate, times) {
+            (Some(_), _) => self.offer_to_gate(),
+            (None, None) => events.publish(cursors, |_| ()),
+            (None, Some(times)) => {
                 let applied = times.now();
                 events.publish(cursors, |last| times.published(last, applied))
             }
         };
         self.is_stalled = stalls(published, self.is_stalled)?;
         Ok(())
+    }
+
+    fn offer_to_gate(&mut self) -> Result<(), store::Error> {
+        let Some(gate) = &self.sync_gate else { return Ok(()) };
+        let mut written = None;
+        let stored = self.events.store(|end| written = Some(end));
+        if let Some(end) = written {
+            self.awaits_sync =
+                match (gate.offer(end, self.events.take_needs_sync()), &self.sync_waker) {
+                    (Wait::Nothing, _) => false,
+                    (Wait::Sync, Some(waker)) => {
+                        waker.wake();
+                        true
+                    }
+                    (Wait::Sync, None) | (Wait::QuickSync, _) => !gate.sync()?,
+                };
+        }
+        stored
     }
 
     /// Applies the next frame below `limit`, if there is one.
@@ -210,6 +280,28 @@ impl Apply {
     /// A log in memory loses its fence in a reboot. So a snapshot saves it before the successor learns of it.
     fn save_new_fence(&mut self) -> Result<()> {
         if self.is_in_memory && self.fence != 0 && self.epoch.1 != self.engine.epochs().fence {
+            self.write_snapshot()?;
+        }
+        Ok(())
+    }
+
+    /// A second power failure must not undo a skip of ids, so it is saved before any of the new ids is given out.
+    fn save_new_skip(&mut self) -> Result<()> {
+        let last_skip = self.engine.epochs().last_skip();
+        if last_skip != self.last_skip && !self.is_stalled {
+            self.last_skip = last_skip;
+            if last_skip.is_some() {
+                self.write_snapshot()?;
+            }
+        }
+        Ok(())
+    }
+
+    /// An instrument that a log in memory has lost would begin its trade ids anew, so a snapshot saves it.
+    fn save_new_instruments(&mut self) -> Result<()> {
+        let count = self.engine.instrument_count();
+        if self.is_in_memory && count != self.instrument_count && !self.is_stalled {
+            self.instrument_count = count;
             self.write_snapshot()?;
         }
         Ok(())

@@ -10,8 +10,6 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
-/// The log is synced each time that this much was written.
-const STEP_BYTES: u64 = 2 << 20;
 /// A quiet log is synced this often.
 pub(super) const PERIOD: Duration = Duration::from_secs(1);
 
@@ -19,6 +17,8 @@ pub(super) const PERIOD: Duration = Duration::from_secs(1);
 pub(super) struct BackgroundSync {
     is_stopped: Arc<AtomicBool>,
     thread: Option<JoinHandle<()>>,
+    /// The log is synced each time that this much was written.
+    step_bytes: u64,
     /// The log's position when the thread was last woken.
     woken_at: u64,
 }
@@ -28,6 +28,7 @@ impl BackgroundSync {
     pub(super) fn start(
         position: u64,
         period: Duration,
+        step_bytes: u64,
         sync: impl Fn() -> bool + Send + 'static,
     ) -> io::Result<BackgroundSync> {
         let is_stopped = Arc::new(AtomicBool::new(false));
@@ -38,12 +39,12 @@ impl BackgroundSync {
             }
         };
         let thread = thread::Builder::new().name("sync events".to_owned()).spawn(run)?;
-        Ok(BackgroundSync { is_stopped, thread: Some(thread), woken_at: position })
+        Ok(BackgroundSync { is_stopped, thread: Some(thread), step_bytes, woken_at: position })
     }
 
     /// The log is written up to this position.
     pub(super) fn written(&mut self, position: u64) {
-        if position.abs_diff(self.woken_at) >= STEP_BYTES {
+        if position.abs_diff(self.woken_at) >= self.step_bytes {
             self.woken_at = position;
             self.thread.iter().for_each(|it| it.thread().unpark());
         }
@@ -65,13 +66,16 @@ impl Drop for BackgroundSync {
 mod tests {
     use std::sync::mpsc::channel;
 
+    use platform::writeback::STEP_BYTES;
+
     use super::*;
 
     #[test]
     fn each_step_of_the_log_is_synced_without_waiting_for_the_period() {
         let (sender, synced) = channel();
         let (period, timeout) = (Duration::from_secs(86_400), Duration::from_secs(60));
-        let mut sync = BackgroundSync::start(7, period, move || sender.send(()).is_ok()).unwrap();
+        let mut sync =
+            BackgroundSync::start(7, period, STEP_BYTES, move || sender.send(()).is_ok()).unwrap();
         synced.recv_timeout(timeout).unwrap();
         for step in 1..=3 {
             sync.written(7 + step * STEP_BYTES - 1);

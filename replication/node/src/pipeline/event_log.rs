@@ -6,15 +6,21 @@ use std::hint::cold_path;
 use std::sync::Arc;
 
 use engine::{Engine, EventBuffer};
+use platform::writeback::{SMALL_STEP_BYTES, STEP_BYTES};
 use protocol::{RollingHash, Sequenced};
+use replication::Durability;
 use store::reader::ReadFrom;
+use store::runtime::CursorPosition;
 use store::segment::LogKind;
 use store::{
-    CursorKind, Cursors, Error, FrameFlags, FrameKind, FrameMeta, Reader, Storage, Syncer, Writer,
+    CursorKind, Cursors, Error, FrameFlags, FrameKind, FrameMeta, Reader, Storage, Syncer, Tail,
+    Writer,
 };
 
 use super::background_sync::{self, BackgroundSync};
 use super::hashing::HASHED_BYTES;
+use super::simulated::SimulatedMarket;
+use crate::flags::Flags;
 use crate::recovery::comparison::{Comparison, Divergence};
 
 /// A batch is written when it is this long, even when more is to be applied.
@@ -43,10 +49,14 @@ pub struct EventLog {
     stamp: u64,
     completed: u64,
     background_sync: Option<BackgroundSync>,
+    /// Whether a command since the last [`EventLog::take_needs_sync`] was not simulated. Until that is first called it
+    /// stays set, so no command is examined.
+    needs_sync: bool,
+    simulated: SimulatedMarket,
 }
 
 impl EventLog {
-    pub(crate) fn new(writer: Writer, hash: u64, completed: u64) -> EventLog {
+    pub(crate) fn new(writer: Writer, hash: u64, completed: u64, flags: Arc<Flags>) -> EventLog {
         EventLog {
             writer,
             hash: RollingHash(hash),
@@ -59,15 +69,22 @@ impl EventLog {
             stamp: 0,
             completed,
             background_sync: None,
+            needs_sync: true,
+            simulated: SimulatedMarket::new(flags),
         }
     }
 
     /// Syncs on a thread of its own from here on.
-    pub(crate) fn start_background_sync(&mut self) -> std::io::Result<()> {
+    pub(crate) fn start_background_sync(&mut self, durability: Durability) -> std::io::Result<()> {
+        let step_bytes = if durability == Durability::Sync { SMALL_STEP_BYTES } else { STEP_BYTES };
         let syncer = self.writer.syncer();
         let sync = move || syncer.sync().map_or_else(|error| error.is_retryable(), |_| true);
-        self.background_sync =
-            Some(BackgroundSync::start(self.position(), background_sync::PERIOD, sync)?);
+        self.background_sync = Some(BackgroundSync::start(
+            self.position(),
+            background_sync::PERIOD,
+            step_bytes,
+            sync,
+        )?);
         Ok(())
     }
 
@@ -88,7 +105,7 @@ impl EventLog {
         let from = ReadFrom::Position(from);
         let reader = Reader::open(storage, directory, LogKind::Events, from, tail.position, false)?;
         let comparison = Comparison::new(reader, &tail);
-        self.comparison = Some(comparison).filter(|_| tail.sequence > self.completed);
+        self.comparison = (tail.sequence > self.completed).then_some(comparison);
         Ok(())
     }
 
@@ -112,7 +129,11 @@ impl EventLog {
     ) -> Result<(), Divergence> {
         self.sequence = input.sequence.0;
         self.stamp = input.stamp.0;
-        engine.apply(input, &mut self.pending);
+        if self.needs_sync {
+            engine.apply(input, &mut self.pending);
+        } else {
+            self.apply_and_examine(engine, input);
+        }
         if self.pending.length() >= self.room {
             cold_path();
             if self.comparison.is_some() {
@@ -126,13 +147,25 @@ impl EventLog {
         Ok(())
     }
 
+    #[inline(never)]
+    fn apply_and_examine(&mut self, engine: &mut Engine, input: &Sequenced<'_>) {
+        let start = self.pending.length();
+        engine.apply(input, &mut self.pending);
+        let events = &self.pending.bytes()[start..];
+        self.needs_sync = !self.simulated.covers(input.command, events, engine);
+    }
+
+    /// Whether the commands since the last call must be durable before their events are published.
+    pub(super) fn take_needs_sync(&mut self) -> bool {
+        std::mem::take(&mut self.needs_sync)
+    }
+
     fn compare_pending(&mut self) -> Result<(), Divergence> {
         self.completed = self.sequence;
         let Some(comparison) = &mut self.comparison else { return Ok(()) };
-        comparison.reserve(self.pending.length()).copy_from_slice(self.pending.bytes());
+        let is_over = comparison.end_command(self.completed, self.pending.bytes(), &mut self.hash);
         self.pending.clear();
-        let is_over = comparison.end_command(self.completed, &mut self.hash)?;
-        if is_over {
+        if is_over? {
             self.comparison = None;
         }
         Ok(())
@@ -215,11 +248,19 @@ impl EventLog {
         cursors: &Cursors,
         note: impl FnOnce(u64),
     ) -> Result<(), Error> {
+        self.store(|end| {
+            note(end.sequence);
+            cursors.publish(CursorKind::Published, end.position, end.sequence);
+        })
+    }
+
+    /// Writes the emitted events, and calls `on_written` with their end if there were any. Call it only between commands.
+    pub(super) fn store(&mut self, on_written: impl FnOnce(CursorPosition)) -> Result<(), Error> {
         self.end_frame();
         if self.writer.unwritten_bytes() > 0 {
             self.writer.write()?;
-            note(self.writer.tail().sequence);
-            self.publish_tail(cursors);
+            let Tail { position, sequence, .. } = *self.writer.tail();
+            on_written(CursorPosition { position, sequence });
             if let Some(background_sync) = &mut self.background_sync {
                 background_sync.written(self.writer.tail().position);
             }

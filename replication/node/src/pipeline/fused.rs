@@ -202,7 +202,7 @@ impl Stages {
         let Stages { ingest, apply, .. } = self;
         let ingested = ingest.poll()?;
         let applied = apply.poll()?;
-        if applied {
+        if applied && !apply.awaits_sync() {
             stage.notify_readers();
         }
         stage.set_disk_status(INGEST, ingest.is_stalled(), ingest.is_low_on_space());

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use anyhow::{Context, Result, ensure};
-use store::{LogKind, ReadFrom, Reader, SnapshotFacts, Tail};
+use store::{ReadFrom, Reader, SnapshotFacts, Tail};
 use tracing::warn;
 
 use super::panics;
@@ -36,11 +36,7 @@ impl Halt {
         (committed, tail): (u64, &Tail),
         executed: u64,
     ) -> Result<Halt> {
-        let open = |from| {
-            let (cache, storage) = (shared.command_cache.reader(), Arc::clone(&shared.storage));
-            let (log, kind) = (&shared.data_dir.log, LogKind::Commands);
-            Reader::open_cached(Some(cache), storage, log, kind, from, tail.position, false)
-        };
+        let open = |from| shared.read_commands(from, tail.position, false);
         let mut scanner = open(ReadFrom::Position(start.commands_position))?;
         let mut skips = Skips::default();
         skips.scan(&mut scanner, committed)?;

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use bus::Waker;
 use platform::thread_names;
+use protocol::command::AccountName;
 use replication::NodeId;
 use store::{CursorKind, CursorsReader};
 
@@ -27,8 +28,9 @@ pub struct NodeHandle {
     pub(super) snapshot_waker: Waker,
     pub cursors: CursorsReader,
     /// `None` for a single node.
-    pub(super) cluster_status: Option<ClusterStatus>,
+    pub(crate) cluster_status: Option<Arc<ClusterStatus>>,
     pub(super) engine_thread: Option<EngineThread>,
+    /// Never alive if the stages have separate threads.
     pub(super) fused: Weak<FusedStages>,
 }
 
@@ -50,12 +52,12 @@ impl NodeHandle {
 
     /// The cluster as this node sees it. `None` for a single node.
     pub fn cluster_view(&self) -> Option<ClusterView> {
-        self.cluster_status.as_ref().map(ClusterStatus::view)
+        self.cluster_status.as_deref().map(ClusterStatus::view)
     }
 
     /// The latest health reports of the other nodes.
     pub fn others(&self) -> BTreeMap<NodeId, Health> {
-        self.cluster_status.as_ref().map(ClusterStatus::others).unwrap_or_default()
+        self.cluster_status.as_deref().map(ClusterStatus::others).unwrap_or_default()
     }
 
     /// Sets the hashes of the venue's configuration and of its secrets, which are sent to the other nodes.
@@ -65,7 +67,7 @@ impl NodeHandle {
         }
     }
 
-    /// See [`ClusterStatus::announce`].
+    /// Sets the text that is sent to the other nodes, at once and then with each ping.
     pub fn announce(&self, text: String) {
         if let Some(cluster_status) = &self.cluster_status {
             cluster_status.announce(text);
@@ -74,12 +76,12 @@ impl NodeHandle {
     }
 
     pub fn take_announcements(&self) -> Vec<String> {
-        self.cluster_status.as_ref().map(ClusterStatus::take_announcements).unwrap_or_default()
+        self.cluster_status.as_deref().map(ClusterStatus::take_announcements).unwrap_or_default()
     }
 
     /// Whether all nodes have reported the same configuration of the venue.
     pub fn is_same_venue(&self) -> bool {
-        self.cluster_status.as_ref().is_none_or(ClusterStatus::is_same_venue)
+        self.cluster_status.as_deref().is_none_or(ClusterStatus::is_same_venue)
     }
 
     /// Records the state hash after that command, for comparison with the other nodes.
@@ -91,7 +93,8 @@ impl NodeHandle {
 
     /// Starts a read index request. Returns its id, for [`NodeHandle::has_reached_read_index`].
     pub fn request_read_index(&self) -> u64 {
-        let request_id = self.cluster_status.as_ref().map_or(0, ClusterStatus::request_read_index);
+        let request_id =
+            self.cluster_status.as_deref().map_or(0, ClusterStatus::request_read_index);
         self.waker.wake();
         request_id
     }
@@ -105,39 +108,39 @@ impl NodeHandle {
 
     /// Whether there has been no leader for at least a second.
     pub fn is_leaderless(&self) -> bool {
-        self.cluster_status.as_ref().is_some_and(ClusterStatus::is_leaderless)
+        self.cluster_status.as_deref().is_some_and(ClusterStatus::is_leaderless)
     }
 
     /// How far this node is behind its cluster. A single node is never behind.
     pub fn lag(&self) -> status::Lag {
-        self.cluster_status.as_ref().map(ClusterStatus::lag).unwrap_or_default()
+        self.cluster_status.as_deref().map(ClusterStatus::lag).unwrap_or_default()
     }
 
     /// Requests a leadership transfer. The cluster view shows whether it took effect.
     pub fn hand_over(&self, to: NodeId) {
         if let Some(cluster_status) = &self.cluster_status {
-            cluster_status.hand_over(to);
+            cluster_status.request(Request::HandOver(to));
             self.waker.wake();
         }
     }
 
     /// Asks the leader to remove a node from the cluster. The cluster view shows whether it took effect.
     pub fn remove(&self, node: NodeId) {
-        self.cluster_status
-            .iter()
-            .for_each(|cluster_status| cluster_status.request(Request::Remove(node)));
+        if let Some(cluster_status) = &self.cluster_status {
+            cluster_status.request(Request::Remove(node));
+        }
     }
 
     /// After a lost majority, has that node begin a new history from its log.
     pub fn recover_at(&self, node: NodeId) {
-        self.cluster_status
-            .iter()
-            .for_each(|cluster_status| cluster_status.request(Request::RecoverAt(node)));
+        if let Some(cluster_status) = &self.cluster_status {
+            cluster_status.request(Request::RecoverAt(node));
+        }
     }
 
     /// The newest version of the rules that every member of the cluster implements.
     pub fn common_rules(&self) -> u32 {
-        self.cluster_status.as_ref().map_or(engine::RULES_VERSION, ClusterStatus::common_rules)
+        self.cluster_status.as_deref().map_or(engine::RULES_VERSION, ClusterStatus::common_rules)
     }
 
     /// The command before which the engine is halted, because it made the engine panic.
@@ -164,7 +167,7 @@ impl NodeHandle {
     /// Whether another node or site trades too, on a log that has diverged from this one.
     pub fn is_split(&self) -> bool {
         self.flags.site.is_split.load(Ordering::Relaxed)
-            || self.cluster_status.as_ref().is_some_and(ClusterStatus::is_split)
+            || self.cluster_status.as_deref().is_some_and(ClusterStatus::is_split)
     }
 
     #[inline]
@@ -181,6 +184,12 @@ impl NodeHandle {
     pub fn set_missing_sources(&self, count: usize) {
         let count = count.min(MISSING_SOURCES_MAX.into()) as u8;
         self.flags.missing_sources.store(count + 1, Ordering::Relaxed);
+    }
+
+    /// Lets prices, and the orders of these accounts, be seen before they are on disk, unless they touch another account.
+    /// Only the first call counts.
+    pub fn set_simulated_accounts(&self, accounts: Vec<AccountName>) {
+        self.flags.simulated_accounts.get_or_init(|| accounts);
     }
 
     pub fn is_disk_hung(&self) -> bool {

@@ -124,6 +124,11 @@ impl Ingest {
         }
     }
 
+    /// See [`Replication::hold_time_until_skip`].
+    pub fn hold_time_until_skip(&mut self) {
+        self.replication.hold_time_until_skip();
+    }
+
     /// Moves the frames of the primary, a fence or a promotion into the log.
     pub(crate) fn deliver_from_site(&mut self) -> Result<()> {
         self.flags.site.deliver(self.replication.as_mut())
@@ -249,7 +254,7 @@ impl Ingest {
     /// In a cluster, starts to publish the status to `cluster_status` and to serve snapshot requests.
     pub(crate) fn report_to(
         &mut self,
-        cluster_status: &ClusterStatus,
+        cluster_status: &Arc<ClusterStatus>,
         snapshot_sender: SnapshotSender,
     ) {
         if let Some(links) = &mut self.links {

@@ -12,14 +12,14 @@ use tracing::{error, warn};
 use super::stage::{FULL, SnapshotObserver, Stage};
 use crate::flags::Flags;
 use crate::snapshot::retention::Urgency;
-use crate::snapshot::snapshot_engine::SnapshotEngine;
+use crate::snapshot::writer::SnapshotWriter;
 
 /// The pause before retention is tried again, beside a backup or on a full disk. It doubles up to the maximum.
 const RETRY_MIN: Duration = Duration::from_secs(1);
 const RETRY_MAX: Duration = Duration::from_secs(60);
 
 pub(super) struct SnapshotThread<'a> {
-    pub(super) engine: &'a SnapshotEngine,
+    pub(super) writer: &'a SnapshotWriter,
     pub(super) stage: &'a Stage,
     pub(super) flags: &'a Flags,
     pub(super) on_snapshot: Option<Arc<dyn SnapshotObserver>>,
@@ -56,7 +56,8 @@ impl SnapshotThread<'_> {
 
     /// Returns false if retention is put off.
     fn work(&self, is_requested: bool, is_disk_full: bool) -> Result<bool> {
-        let (retention, stop) = (&self.engine.writer.retention, &self.stage.requests.stop);
+        let retention = &self.writer.retention;
+        let stop = &self.stage.requests.stop;
         if is_disk_full {
             // This may make room for the snapshot, which lets more go.
             retention.run(Urgency::DiskFull, stop)?;
@@ -71,7 +72,7 @@ impl SnapshotThread<'_> {
         let stop = &self.stage.requests.stop;
         let position =
             self.on_snapshot.as_ref().and_then(|observer| observer.choose_position(stop));
-        let made = match self.engine.snapshot(position, stop) {
+        let made = match self.writer.write_by_replay(position, stop) {
             Err(error) if error.downcast_ref().is_some_and(is_damage) => {
                 error!("{error:#}; the engine pauses to write a snapshot after the damage");
                 self.flags.needs_live_snapshot.store(true, Ordering::Relaxed);

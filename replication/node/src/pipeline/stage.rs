@@ -136,19 +136,6 @@ impl Stage {
         }
     }
 
-    /// The context of an unpinned background thread that is not on the order path.
-    pub(crate) fn background(name: &'static str, waker: &Waker, requests: &Arc<Requests>) -> Stage {
-        Stage {
-            name,
-            core: None,
-            strict_pinning: false,
-            waiting: WaitStrategy::Park,
-            waker: waker.clone(),
-            requests: Arc::clone(requests),
-            on_published: None,
-        }
-    }
-
     /// Publishes the disk status of the stage with this bit.
     pub(crate) fn set_disk_status(&self, bit: u8, is_stalled: bool, is_low_on_space: bool) {
         let (disk, of_stage) = (&self.requests.disk, bit | bit << LOW_SPACE_SHIFT);

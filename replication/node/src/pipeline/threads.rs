@@ -8,7 +8,6 @@ use std::time::Duration;
 use anyhow::{Result, anyhow};
 use bus::Waker;
 use platform::thread_names;
-use replication::Durability;
 use status::WaitStrategy;
 use store::{CursorKind, CursorsReader};
 
@@ -20,30 +19,30 @@ use super::idle::IdleWaiter;
 use super::ingest::Ingest;
 use super::snapshot_thread::SnapshotThread;
 use super::stage::{APPLY, EngineThread, INGEST, PARK_TIMEOUT, Requests, Stage, Threads};
+use super::sync_gate::SyncGate;
 use super::watchdog;
 use crate::cluster::snapshot_transfer::{SnapshotSender, SnapshotSource};
 use crate::cluster::status::ClusterStatus;
 use crate::node::Node;
 use crate::shared::Shared;
-use crate::snapshot::snapshot_engine::{ReplayMismatch, SnapshotEngine};
+use crate::snapshot::snapshot_engine::ReplayMismatch;
+
+/// The thread that syncs is woken for all of its work, so it need not poll.
+const SYNC_PARK_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// A node whose stages run on threads of their own.
 pub struct RunningNode {
-    waker: Waker,
+    handle: NodeHandle,
     apply_waker: Waker,
-    snapshot_waker: Waker,
-    requests: Arc<Requests>,
-    cursors: CursorsReader,
-    stages: Option<Stages>,
-    engine_thread: Option<EngineThread>,
-    /// Never alive if the stages have separate threads.
-    fused: Weak<FusedStages>,
+    sync_waker: Waker,
+    stages: Stages,
     /// The background thread that takes snapshots.
-    snapshots: Option<JoinHandle<Result<()>>>,
+    snapshots: JoinHandle<Result<()>>,
+    /// The thread that syncs the commands whose events wait for that.
+    syncs: Option<JoinHandle<Result<()>>>,
     watchdog: JoinHandle<Result<()>>,
     folder_watch: FolderWatch,
     pub(crate) shared: Shared,
-    pub(crate) cluster_status: Option<ClusterStatus>,
 }
 
 enum Stages {
@@ -56,8 +55,9 @@ impl RunningNode {
     pub fn start(node: Node, threads: &Threads) -> Result<RunningNode> {
         threads.check_cores()?;
         let Node { mut ingest, mut apply, shared } = node;
-        let cluster_status = ingest.links().is_some().then(ClusterStatus::default);
-        let (waker, [apply_waker, snapshot_waker]) = (ingest.waker(), <[Waker; 2]>::default());
+        let cluster_status = ingest.links().is_some().then(Arc::<ClusterStatus>::default);
+        let waker = ingest.waker();
+        let [apply_waker, snapshot_waker, sync_waker] = <[Waker; 3]>::default();
         let requests = Arc::new(Requests::default());
         if let Some(cluster_status) = &cluster_status {
             let (requests, waker) = (Arc::clone(&requests), snapshot_waker.clone());
@@ -83,7 +83,12 @@ impl RunningNode {
             let alarm = links.waker();
             waker.set_alarm(move || alarm.wake());
         }
-        let snapshot_engine = SnapshotEngine::new(apply.snapshot_writer().clone());
+        let snapshot_writer = apply.snapshot_writer().clone();
+        let syncs = apply.hand_over_syncs(&sync_waker).map(|gate| {
+            let stage = Stage::new("sync", None, threads, &sync_waker, &requests);
+            stage.spawn(move |stage| run_syncs(&gate, stage))
+        });
+        let syncs = syncs.transpose()?;
         let mut weak_fused = Weak::new();
         // A cluster member must send its messages on time, however long execution takes.
         let (stages, engine_thread) = if threads.is_fused && ingest.links().is_none() {
@@ -91,12 +96,8 @@ impl RunningNode {
             let stage = Stage::new(name, threads.engine_core(), threads, &waker, &requests);
             let fused = FusedStages::new(ingest, apply, stage.clone());
             weak_fused = Arc::downgrade(&fused);
-            // Otherwise each producer would wait for a sync of its own.
-            let may_run_inline = shared.durability != Durability::Sync;
-            if may_run_inline {
-                waker.set_inline_runner(&fused);
-            }
-            let runs_inline = may_run_inline && threads.cores.is_empty();
+            waker.set_inline_runner(&fused);
+            let runs_inline = threads.cores.is_empty();
             let (thread, id) = stage.spawn_with_id(move |_| fused.run())?;
             (Stages::Fused(thread), id.map(|id| EngineThread { name, id, runs_inline }))
         } else {
@@ -116,64 +117,61 @@ impl RunningNode {
                 id.map(|id| EngineThread { name, id, runs_inline: false }),
             )
         };
-        let background = Stage::background("snapshot", &snapshot_waker, &requests);
+        let background = Stage::new("snapshot", None, threads, &snapshot_waker, &requests);
         let on_snapshot = threads.on_snapshot.clone();
         let flags = Arc::clone(&shared.flags);
         let run = move |stage: &Stage| {
             platform::process::lower_thread_priority();
-            SnapshotThread { engine: &snapshot_engine, stage, flags: &flags, on_snapshot }.run()
+            SnapshotThread { writer: &snapshot_writer, stage, flags: &flags, on_snapshot }.run()
         };
-        let snapshots = Some(background.spawn(run)?);
+        let snapshots = background.spawn(run)?;
         let flags = Arc::clone(&shared.flags);
-        let watchdog =
-            Stage::background("watchdog", &Waker::default(), &requests).spawn(move |stage| {
-                watchdog::run(stage, &flags);
-                Ok(())
-            })?;
-        Ok(RunningNode {
-            waker,
-            apply_waker,
-            snapshot_waker,
+        let watchdog = Stage::new("watchdog", None, threads, &Waker::default(), &requests);
+        let watchdog = watchdog.spawn(move |stage| {
+            watchdog::run(stage, &flags);
+            Ok(())
+        })?;
+        let handle = NodeHandle {
             requests,
+            flags: Arc::clone(&shared.flags),
+            waker,
+            snapshot_waker,
             cursors,
-            stages: Some(stages),
+            cluster_status,
             engine_thread,
             fused: weak_fused,
+        };
+        Ok(RunningNode {
+            handle,
+            apply_waker,
+            sync_waker,
+            stages,
             snapshots,
+            syncs,
             watchdog,
             folder_watch: FolderWatch::new(&shared),
             shared,
-            cluster_status,
         })
     }
 
     /// Wakes the first stage; for producers.
     pub fn waker(&self) -> Waker {
-        self.waker.clone()
+        self.handle.waker.clone()
     }
 
     /// Asks for a snapshot; it is made while the exchange goes on.
     pub fn request_snapshot(&self) {
-        self.handle().request_snapshot();
+        self.handle.request_snapshot();
     }
 
     /// A handle for queries and requests from other threads.
     pub fn handle(&self) -> NodeHandle {
-        NodeHandle {
-            requests: Arc::clone(&self.requests),
-            flags: Arc::clone(&self.shared.flags),
-            waker: self.waker.clone(),
-            snapshot_waker: self.snapshot_waker.clone(),
-            cursors: self.cursors.clone(),
-            cluster_status: self.cluster_status.clone(),
-            engine_thread: self.engine_thread,
-            fused: self.fused.clone(),
-        }
+        self.handle.clone()
     }
 
     /// Checks that the data folder and the log are still there. It must be called periodically, and may block.
     pub fn check_folder(&mut self) {
-        self.folder_watch.check(&self.shared, &self.requests);
+        self.folder_watch.check(&self.shared, &self.handle.requests);
     }
 
     /// The incarnation that has joined one of this node's slots last.
@@ -183,46 +181,38 @@ impl RunningNode {
 
     /// False when a stage has ended, by a failure.
     pub fn is_running(&self) -> bool {
-        if self.snapshots.as_ref().is_none_or(JoinHandle::is_finished) {
+        if self.snapshots.is_finished() || self.syncs.as_ref().is_some_and(JoinHandle::is_finished)
+        {
             return false;
         }
         match &self.stages {
-            Some(Stages::Fused(stage)) => !stage.is_finished(),
-            Some(Stages::Separate(ingest, apply)) => !ingest.is_finished() && !apply.is_finished(),
-            None => false,
+            Stages::Fused(stage) => !stage.is_finished(),
+            Stages::Separate(ingest, apply) => !ingest.is_finished() && !apply.is_finished(),
         }
     }
 
     pub fn cursors(&self) -> &CursorsReader {
-        &self.cursors
+        &self.handle.cursors
     }
 
     /// Stops both stages where they are, and returns the node.
-    pub fn stop(mut self) -> Result<Node> {
-        self.requests.stop.store(true, Ordering::Release);
-        for waker in [&self.waker, &self.apply_waker, &self.snapshot_waker] {
+    pub fn stop(self) -> Result<Node> {
+        let handle = &self.handle;
+        handle.requests.stop.store(true, Ordering::Release);
+        for waker in [&handle.waker, &self.apply_waker, &handle.snapshot_waker, &self.sync_waker] {
             waker.wake();
         }
-        if let Some(fused) = self.fused.upgrade() {
+        if let Some(fused) = handle.fused.upgrade() {
             fused.hand_back();
         }
         self.watchdog.thread().unpark();
         join(self.watchdog)?;
-        let snapshots = self.snapshots.take().map_or(Ok(()), join);
-        let (ingest, apply) = match self.stages.take() {
-            Some(Stages::Fused(stage)) => join(stage)?,
-            Some(Stages::Separate(ingest, apply)) => {
-                // The second stage may have failed first: its error is the one that matters.
-                let (mut ingest, apply) = (join(ingest), join(apply));
-                if let (Ok(ingest), Err(_)) = (&mut ingest, &apply) {
-                    // `close` records a disk failure, so that the next start does not trust the log.
-                    let _ = ingest.close();
-                }
-                let apply = apply?;
-                (ingest?, apply)
-            }
-            None => return Err(anyhow!("the node was stopped before")),
-        };
+        let snapshots = join(self.snapshots);
+        let stages = self.stages.join();
+        // A failed sync stops the stages too, so its error comes first.
+        self.syncs.map_or(Ok(()), join)?;
+        let (ingest, mut apply) = stages?;
+        apply.take_back_syncs()?;
         if let Err(error) = snapshots {
             if error.is::<ReplayMismatch>() {
                 apply.snapshot_writer().save_for_diagnosis(
@@ -234,6 +224,24 @@ impl RunningNode {
             return Err(error);
         }
         Ok(Node { ingest, apply, shared: self.shared })
+    }
+}
+
+impl Stages {
+    fn join(self) -> Result<(Ingest, Apply)> {
+        match self {
+            Stages::Fused(stage) => join(stage),
+            Stages::Separate(ingest, apply) => {
+                // The second stage may have failed first: its error is the one that matters.
+                let (mut ingest, apply) = (join(ingest), join(apply));
+                if let (Ok(ingest), Err(_)) = (&mut ingest, &apply) {
+                    // `close` records a disk failure, so that the next start does not trust the log.
+                    let _ = ingest.close();
+                }
+                let apply = apply?;
+                Ok((ingest?, apply))
+            }
+        }
     }
 }
 
@@ -287,7 +295,7 @@ fn run_apply(
     let mut idle = IdleWaiter::new(stage.waiting, yields);
     while !stage.is_stopped() {
         let busy = apply.poll()?;
-        if busy {
+        if busy && !apply.awaits_sync() {
             stage.notify_readers();
         }
         stage.set_disk_status(APPLY, apply.is_stalled(), apply.is_low_on_space());
@@ -300,4 +308,15 @@ fn run_apply(
         }
     }
     Ok(apply)
+}
+
+fn run_syncs(gate: &SyncGate, stage: &Stage) -> Result<()> {
+    while !stage.is_stopped() {
+        if gate.sync()? {
+            stage.notify_readers();
+        } else {
+            stage.waker.park(|| gate.needs_sync() || stage.is_stopped(), SYNC_PARK_TIMEOUT);
+        }
+    }
+    Ok(())
 }

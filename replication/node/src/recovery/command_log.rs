@@ -9,7 +9,7 @@ use protocol::command::{Envelope, GatewayJoined, Origin};
 use protocol::rules::LEADER_SLOT;
 use replication::{
     ClockReading, Cluster, ClusterOptions, CommandLogOptions, CommandLogSyncer, Durability,
-    LinkKey, Replication, SingleNode, StandbyLog,
+    Encryption, LinkKey, Replication, SingleNode, StandbyLog,
 };
 use store::Tail;
 use store::recovery::Recovery;
@@ -17,6 +17,7 @@ use store::segment::{self, Identity, LogKind};
 
 use super::files::{self, OpenedFolder};
 use crate::cluster::config::ClusterConfig;
+use crate::cluster::encryption;
 use crate::cluster::links::Links;
 use crate::options::NodeOptions;
 use crate::seal::random_bytes;
@@ -144,6 +145,12 @@ pub fn begin_cluster(options: &NodeOptions, key: LinkKey, now: ClockReading) -> 
     let start = segment::first_tail(storage.as_ref(), &data_dir.log, LogKind::Commands)?;
     let log = log_options(options, file.identity, start);
     let cluster = cluster_options(config, log)?;
+    // All other nodes join with empty folders, so none of them depends on plain links.
+    let policy = match config.encryption {
+        Encryption::Auto => Encryption::Required,
+        policy => policy,
+    };
+    encryption::record(&options.data, policy)?;
     Cluster::begin(storage, &data_dir.log, &data_dir.durable, &cluster, now)?;
     if !file.in_cluster {
         file.in_cluster = true;

@@ -23,9 +23,6 @@ pub(crate) struct Comparison {
     limit: u64,
     /// The last command that has events in the log.
     last_sequence: u64,
-    /// The records that replay has given for the current command, up to `replayed_end`.
-    replayed: Vec<u8>,
-    replayed_end: usize,
     /// The payload of the frame being compared, and the offset reached in it.
     frame: Vec<u8>,
     at: usize,
@@ -40,51 +37,39 @@ impl Comparison {
             reader,
             limit: tail.position,
             last_sequence: tail.sequence,
-            replayed: Vec::new(),
-            replayed_end: 0,
             frame: Vec::new(),
             at: 0,
             frame_hash: None,
         }
     }
 
-    /// Reserves the buffer into which the current command's next event is encoded.
-    #[inline]
-    pub(crate) fn reserve(&mut self, length: usize) -> &mut [u8] {
-        let start = self.replayed_end;
-        self.replayed_end += length;
-        if self.replayed_end > self.replayed.len() {
-            self.replayed.resize(2 * self.replayed_end, 0);
-        }
-        &mut self.replayed[start..self.replayed_end]
-    }
-
     /// Compares the command's events. Returns true once the entire log has been compared.
     pub(crate) fn end_command(
         &mut self,
         sequence: u64,
+        replayed: &[u8],
         hash: &mut RollingHash,
     ) -> Result<bool, Divergence> {
         let is_over = sequence >= self.last_sequence;
-        match self.compare(hash).and_then(|()| self.check_end(is_over, hash.0)) {
+        match self.compare(replayed, hash).and_then(|()| self.check_end(is_over, hash.0)) {
             Ok(()) => Ok(is_over),
             Err(what) => Err(Divergence { sequence, position: self.reader.position(), what }),
         }
     }
 
     /// A command's events may go on in further frames.
-    fn compare(&mut self, hash: &mut RollingHash) -> Result<(), &'static str> {
-        let (mut done, end) = (0, std::mem::take(&mut self.replayed_end));
-        while done < end {
+    fn compare(&mut self, mut replayed: &[u8], hash: &mut RollingHash) -> Result<(), &'static str> {
+        while !replayed.is_empty() {
             if self.at == self.frame.len() {
                 self.next_frame(hash)?;
             }
-            let (replayed, logged) = (&self.replayed[done..end], &self.frame[self.at..]);
+            let logged = &self.frame[self.at..];
             let length = replayed.len().min(logged.len());
             if replayed[..length] != logged[..length] {
                 return Err(difference(replayed, logged));
             }
-            (done, self.at) = (done + length, self.at + length);
+            replayed = &replayed[length..];
+            self.at += length;
         }
         Ok(())
     }
@@ -184,9 +169,7 @@ mod tests {
         ] {
             let (mut comparison, mut hash) = (log(&SimDisk::new()), RollingHash(hash_before));
             let outcome = commands.split(' ').zip(1..).find_map(|(events, sequence)| {
-                let bytes = records(events);
-                comparison.reserve(bytes.len()).copy_from_slice(&bytes);
-                let is_over = comparison.end_command(sequence, &mut hash);
+                let is_over = comparison.end_command(sequence, &records(events), &mut hash);
                 is_over.map(|is_over| is_over.then_some(sequence)).transpose()
             });
             let outcome = outcome.unwrap().map_err(|it| (it.sequence, it.what));

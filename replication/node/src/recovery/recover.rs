@@ -14,7 +14,7 @@ use replication::Durability;
 use store::durable::DURABLE_NAME;
 use store::reader::ReadFrom;
 use store::recovery::Recovery;
-use store::segment::{self, HeaderCheck, LogKind, Tail};
+use store::segment::{self, LogKind, Tail};
 use store::snapshot::{NewestSnapshot, Payload};
 use store::writer::{Backing, Caching, LogOptions, Spares};
 use store::{CursorKind, Cursors, Durable, Error, Reader, SnapshotFacts, Snapshots, Writer};
@@ -39,6 +39,8 @@ pub struct RecoveryReport {
     pub events_hash: u64,
     /// Bytes of the command log that were torn and cut off.
     pub torn_bytes: u64,
+    /// The node's shared memory is new, as after a reboot.
+    pub has_new_memory: bool,
     /// Warnings that the caller may show to the operator.
     pub warnings: Vec<String>,
 }
@@ -109,9 +111,8 @@ pub(crate) fn find_start(
     };
     let needed = if in_memory { 0 } else { durable.position };
     check_segments(shared, LogKind::Commands, needed)?;
-    let needed = if in_memory { 0 } else { durable.events_position };
-    check_segments(shared, LogKind::Events, needed)?;
     let durable_events_position = if in_memory { 0 } else { durable.events_position };
+    check_segments(shared, LogKind::Events, durable_events_position)?;
     let events_begin =
         segment::first_tail(storage, &shared.data_dir.log, LogKind::Events)?.position;
     let is_usable = |facts: &SnapshotFacts| {
@@ -222,12 +223,9 @@ fn check_segments(shared: &Shared, kind: LogKind, durable_position: u64) -> Resu
     storage.create_directory(log).with_context(|| format!("cannot make {}", log.display()))?;
     let mut before: Option<u64> = None;
     let mut next_position = 0;
-    let missing = |number, position, what| {
-        bail!(Error::MissingSegment { file: segment::path(log, kind, number), position, what })
-    };
     for number in segment::list(storage, log, kind)? {
         // A damaged header is handled when the log is opened, depending on the durable position.
-        let HeaderCheck::Good(header) = segment::open_header(storage, log, kind, number)? else {
+        let Ok(header) = segment::open_header(storage, log, kind, number)? else {
             return Ok(());
         };
         if before.is_some_and(|before| before + 1 != number) {
@@ -236,13 +234,14 @@ fn check_segments(shared: &Shared, kind: LogKind, durable_position: u64) -> Resu
                 return Ok(());
             }
             let what = "there is a later segment but not this one";
-            return missing(before.unwrap_or(0) + 1, next_position, what);
+            let file = segment::path(log, kind, before.unwrap_or(0) + 1);
+            bail!(Error::MissingSegment { file, position: next_position, what });
         }
         before = Some(number);
         next_position = header.first_position;
     }
     if before.is_none() && durable_position > 0 {
-        return missing(1, durable_position, "there is no segment although some were durable");
+        bail!(segment::missing_log(log, kind, durable_position));
     }
     Ok(())
 }
@@ -290,23 +289,16 @@ pub(crate) fn recover(
         u64::MAX
     };
     let engine = engine.finish()?;
-    let mut events = EventLog::new(writer, facts.events_hash, facts.sequence);
+    let mut events =
+        EventLog::new(writer, facts.events_hash, facts.sequence, Arc::clone(&shared.flags));
     if !options.is_simulated {
-        events.start_background_sync().context("cannot start a thread")?;
+        events.start_background_sync(options.durability).context("cannot start a thread")?;
     }
     events
         .compare(Arc::clone(&shared.storage), &shared.data_dir.log, facts.events_position)
         .context("event log")?;
-    let reader = Reader::open_cached(
-        Some(shared.command_cache.reader()),
-        Arc::clone(&shared.storage),
-        &shared.data_dir.log,
-        LogKind::Commands,
-        ReadFrom::Position(facts.commands_position),
-        end,
-        true,
-    )
-    .context("command log")?;
+    let from = ReadFrom::Position(facts.commands_position);
+    let reader = shared.read_commands(from, end, true).context("command log")?;
     let snapshot_writer =
         SnapshotWriter::new(shared, snapshots, log.log_syncer()?, events.syncer(), options);
     let mut apply = Apply::new(engine, events, reader, shared, snapshot_writer, halt);
@@ -318,6 +310,10 @@ pub(crate) fn recover(
     apply.publish_recovered()?;
     if options.cluster_config.is_none() {
         apply.set_single_node();
+        // A cluster commits a frame only when it is durable.
+        if options.durability == Durability::Sync {
+            apply.publish_after_sync(log.log_syncer()?);
+        }
     }
     if regenerates_events {
         // The next start begins here.
@@ -330,6 +326,7 @@ pub(crate) fn recover(
         sequence,
         events_hash: apply.events_hash(),
         torn_bytes: commands.cut.map_or(0, |cut| cut.bytes),
+        has_new_memory: false,
         warnings,
     };
     Ok((apply, recovered))
@@ -382,7 +379,6 @@ fn open_event_log(
         }
     }
     writer.truncate(keep.0).context("event log")?;
-    shared.cursors.record_truncation(keep.1);
     shared.cursors.publish(CursorKind::Published, keep.0, keep.1);
     Ok(writer)
 }

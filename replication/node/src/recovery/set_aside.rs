@@ -55,6 +55,5 @@ pub(crate) fn move_away(shared: &Shared, kinds: &[LogKind]) -> Result<PathBuf> {
     }
     storage.sync_directory(&folder)?;
     storage.sync_directory(&data_dir.log)?;
-    shared.cursors.record_truncation(0);
     Ok(folder)
 }

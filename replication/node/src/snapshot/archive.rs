@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 use bus::DataDir;
-use store::segment::{self, HeaderCheck, LogKind};
+use store::segment::{self, LogKind};
 use store::{Disk, Replacement, SegmentHeader, Storage};
 use tracing::warn;
 
@@ -43,10 +43,8 @@ impl Archive {
             Some((snapshot.to_owned(), data_dir.archive.join(name))).filter(|it| !it.1.exists());
         let mut archived = 0;
         for next in segment::list(&Disk, &data_dir.log, kind)?.into_iter().skip(1) {
-            let Some(next) = header(data_dir, kind, next)?.filter(|it| it.first_position <= below)
-            else {
-                break;
-            };
+            let next = segment::open_header(&Disk, &data_dir.log, kind, next)?.ok();
+            let Some(next) = next.filter(|it| it.first_position <= below) else { break };
             let mut files = snapshot.take().into_iter().chain([before(data_dir, &next)]);
             if let Err(error) = files.try_for_each(|(plain, packed)| pack(&Disk, &plain, &packed)) {
                 let (then, below) = match self {
@@ -62,13 +60,6 @@ impl Archive {
         }
         Ok(archived)
     }
-}
-
-fn header(data_dir: &DataDir, kind: LogKind, number: u64) -> Result<Option<SegmentHeader>> {
-    Ok(match segment::open_header(&Disk, &data_dir.log, kind, number)? {
-        HeaderCheck::Good(header) => Some(header),
-        HeaderCheck::Damaged(_) => None,
-    })
 }
 
 /// The paths of the segment before `next`, in the log and in the archive. The archive's name includes the

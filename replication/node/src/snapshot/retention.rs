@@ -11,7 +11,7 @@ use std::sync::atomic::AtomicBool;
 use anyhow::Result;
 use engine::Engine;
 use store::segment::first_tail;
-use store::{CursorKind, Lock, LogKind, SnapshotFacts, Snapshots, Tail};
+use store::{CursorKind, Lock, LogKind, SnapshotFacts, Tail};
 use tracing::warn;
 
 use super::archive::Archive;
@@ -45,7 +45,7 @@ pub(crate) struct Retention {
     archive: Archive,
     /// The number of other nodes, and their status; 0 and `None` for a single node.
     others: usize,
-    pub(crate) cluster_status: Option<ClusterStatus>,
+    pub(crate) cluster_status: Option<Arc<ClusterStatus>>,
 }
 
 /// A segment that is not the last of its log.
@@ -311,7 +311,7 @@ fn saved_views(shared: &Shared) -> Option<Holder> {
     let folder = &shared.data_dir.views;
     // A folder that was never served has no views, and holds nothing back.
     shared.storage.list(folder).ok()?;
-    let kept = Snapshots::open(Arc::clone(&shared.storage), folder, shared.identity).ok()?;
+    let kept = shared.snapshots_in(folder).ok()?;
     let position = match kept.list().ok()?.last() {
         Some(newest) => kept.facts(*newest).ok()?.events_position,
         // The first snapshot of the views has yet to be built, from the entire log.

@@ -7,50 +7,40 @@ use std::sync::atomic::AtomicBool;
 use anyhow::Result;
 use engine::Engine;
 use store::segment::LogKind;
-use store::{CursorKind, CursorsReader, ReadFrom, SnapshotFacts};
+use store::{CursorKind, ReadFrom, SnapshotFacts};
 
 use super::writer::{DIFFERS_FOLDER, SnapshotWriter};
 
-/// Takes snapshots by replaying what the live engine has executed.
-pub(crate) struct SnapshotEngine {
-    pub(crate) writer: SnapshotWriter,
-    cursors: CursorsReader,
-}
-
-impl SnapshotEngine {
-    pub(crate) fn new(writer: SnapshotWriter) -> SnapshotEngine {
-        let cursors = writer.files.shared.cursors.reader();
-        SnapshotEngine { writer, cursors }
-    }
-
+impl SnapshotWriter {
     /// Takes a snapshot at this position of the event log, or else of everything that is published now. `None` if one
     /// exists already, or `stop` was set.
     ///
     /// Errors: [`ReplayMismatch`], and any failure to write the snapshot.
-    pub(crate) fn snapshot(
+    pub(crate) fn write_by_replay(
         &self,
         position: Option<u64>,
         stop: &AtomicBool,
     ) -> Result<Option<(SnapshotFacts, Engine)>> {
+        let files = &self.files;
         // The cursor's own sequence may belong to a later position, so the sequence is read from the log.
-        let position = position.unwrap_or_else(|| self.cursors.position(CursorKind::Published));
-        let files = &self.writer.files;
+        let position =
+            position.unwrap_or_else(|| files.shared.cursors.position(CursorKind::Published));
         let published =
             *files.open(LogKind::Events, ReadFrom::Position(position), position)?.tail();
         let (engine, before) = files.newest(published.sequence)?;
         if before.sequence == published.sequence {
             return Ok(None);
         }
-        let committed = self.cursors.position(CursorKind::Committed);
+        let committed = files.shared.cursors.position(CursorKind::Committed);
         let Some((facts, engine)) = files.replay((engine, before), &published, committed, stop)?
         else {
             return Ok(None);
         };
         if published.hash != facts.events_hash || facts.sequence != published.sequence {
-            self.writer.save_for_diagnosis("replayed", &facts, &engine)?;
+            self.save_for_diagnosis("replayed", &facts, &engine)?;
             return Err(ReplayMismatch { from: before.sequence, to: published.sequence }.into());
         }
-        self.writer.write(&facts, &engine)?;
+        self.write(&facts, &engine)?;
         Ok(Some((facts, engine)))
     }
 }

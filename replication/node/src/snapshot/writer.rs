@@ -1,7 +1,5 @@
 //! The snapshot writer.
 
-use std::sync::Arc;
-
 use anyhow::{Context, Result};
 use engine::Engine;
 use replication::CommandLogSyncer;
@@ -59,9 +57,7 @@ impl SnapshotWriter {
     ) -> Result<()> {
         let folder = self.files.shared.data_dir.snapshots.with_file_name(DIFFERS_FOLDER);
         self.files.shared.storage.create_directory(&folder).context("cannot keep what differs")?;
-        let (storage, identity) =
-            (Arc::clone(&self.files.shared.storage), self.files.shared.identity);
-        let kept = Snapshots::open(storage, &folder.join(whose), identity)?;
+        let kept = self.files.shared.snapshots_in(&folder.join(whose))?;
         Ok(kept.write(facts, &state(engine))?)
     }
 }

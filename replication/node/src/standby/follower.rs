@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Result, bail, ensure};
 use bus::{Fingerprint, LogMatch};
 use protocol::epoch::Epochs;
+use protocol::rules::RULES_PREVIOUS_RELEASE;
 use status::FollowState;
 use store::CursorKind;
 use tracing::{info, warn};
@@ -158,6 +159,9 @@ impl<'a> Follower<'a> {
             "it is fenced: promote its successor, and add that to standby.of on other standbys"
         } else if !status.is_current {
             "it has no leader, or is catching up"
+        } else if status.is_trading() && (1..RULES_PREVIOUS_RELEASE.into()).contains(&status.rules)
+        {
+            "it is older than the previous release: upgrade the primary"
         } else {
             return None;
         };

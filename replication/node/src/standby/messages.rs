@@ -87,7 +87,7 @@ pub(super) struct PeerStatus {
     /// A recent command, and the hash of all events up to it.
     pub(super) hash: (u64, u64),
     pub(super) epochs: Epochs,
-    /// The sender's wall clock at `sent_at`, in milliseconds. Releases up to 0.6 send nothing from here on, which reads as 0.
+    /// The sender's wall clock at `sent_at`, in milliseconds.
     pub(super) wall_ms: u64,
     /// The port of its `standby.listen`, or 0.
     pub(super) listen_port: u64,
@@ -158,8 +158,8 @@ impl PeerStatus {
             lag: Duration::from_micros(numbers.next()?),
             hash: (numbers.next()?, numbers.next()?),
             epochs: numbers.epochs()?,
-            wall_ms: numbers.next().unwrap_or(0),
-            listen_port: numbers.next().unwrap_or(0),
+            wall_ms: numbers.next()?,
+            listen_port: numbers.next()?,
             settings: numbers.settings()?,
         })
     }
@@ -254,7 +254,7 @@ impl Numbers<'_> {
     }
 
     fn settings(&mut self) -> Option<BTreeMap<String, String>> {
-        let count = self.next().unwrap_or(0);
+        let count = self.next()?;
         (0..count).map(|_| Some((self.text()?, self.text()?))).collect()
     }
 

@@ -8,7 +8,6 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
 use protocol::epoch::PromotionCause;
-use protocol::rules::RULES_EPOCHS;
 use status::{FollowState, Promotion, SiteRole, Takeover};
 use tracing::warn;
 
@@ -157,10 +156,6 @@ impl Site {
                  primary is lost, --force promotes it, and its newest orders may be lost"
             );
         };
-        ensure!(
-            source.rules >= RULES_EPOCHS.into(),
-            "the primary cannot be fenced until all its nodes are upgraded"
-        );
         ensure!(
             source.epochs.fence.is_none_or(|fence| fence.successor == id),
             "the primary is fenced for another standby: promote that, or add --force if it is lost"

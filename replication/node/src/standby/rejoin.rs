@@ -23,6 +23,7 @@ use super::links::credentials;
 use super::messages::{Comparison, LogPoint, Message, PeerStatus};
 use super::reboots;
 use super::role_file::RoleFile;
+use crate::gitignore;
 use crate::offline::{Folder, UnconfirmedPolicy, load};
 use crate::seal::copy_key;
 use crate::swap::{REJOIN_STAGING, move_durably};
@@ -148,6 +149,7 @@ fn write_lost(storage: &dyn Storage, folder: &Path, list: &[u8]) -> io::Result<(
 fn move_aside(disk: &dyn Storage, data: &Path, staging: &Path) -> Result<PathBuf> {
     RoleFile::new()?.write(disk, data)?;
     if !staging.join("secret.key").exists() {
+        gitignore::ignore_copy(staging, &[])?;
         copy_key(data, staging)?;
     }
     write_lost(disk, data, &fs::read(staging.join(LOST_NAME))?)?;
@@ -238,7 +240,7 @@ impl Primary {
     fn receive(&mut self) -> Result<Message> {
         let bytes = self.link.receive(RESPONSE_TIMEOUT, RESPONSE_TIMEOUT)?;
         let message = Message::decode(&bytes.context("it does not respond")?);
-        message.context("it has sent an unknown message: upgrade this program")
+        message.context("it has sent an unknown message: upgrade the older site")
     }
 
     fn compare(&mut self, point: LogPoint) -> Result<Comparison> {

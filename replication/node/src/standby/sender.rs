@@ -154,7 +154,7 @@ fn snapshot(site: &Site, standby: u64) -> Result<Vec<u8>> {
     let first = segment::first_tail(readers.storage.as_ref(), &readers.log, LogKind::Commands)?;
     let holds = &site.flags().retention_holds;
     lock(holds).hold(standby, first.position);
-    let bytes = site.snapshots.state(Some(first.index + 1))?;
+    let bytes = site.snapshots.state(first.index + 1)?;
     ensure!(
         !bytes.is_empty(),
         "there is no snapshot to send: take one with POST /admin/v1/snapshot"

@@ -91,7 +91,7 @@ impl<'a> Session<'a> {
         self.link.flush()?;
         let Some(bytes) = self.link.receive(timeout, self.silence_max)? else { return Ok(None) };
         let message = Message::decode(&bytes);
-        let message = message.context("it has sent an unknown message: upgrade this node")?;
+        let message = message.context("it has sent an unknown message: upgrade the older site")?;
         if let Message::Status(status) = &message {
             self.handle_status(status);
         }
@@ -116,9 +116,6 @@ impl<'a> Session<'a> {
     }
 
     fn record_setup(&mut self, status: &PeerStatus) {
-        if status.wall_ms == 0 {
-            return;
-        }
         let setup = self.peer_setup.get_or_insert_with(|| PeerSetup::new(status.settings.clone()));
         if !status.echo.is_zero() {
             let now_ms = wall_ms();

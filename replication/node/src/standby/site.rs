@@ -25,6 +25,7 @@ use super::role_file::RoleFile;
 use crate::cluster::snapshot_transfer::SnapshotSource;
 use crate::cluster::status::{ClusterStatus, lock};
 use crate::flags::Flags;
+use crate::pipeline::handle::NodeHandle;
 use crate::pipeline::threads::RunningNode;
 
 /// The settings of the section `[standby]`.
@@ -50,7 +51,7 @@ pub struct Site {
     pub(super) snapshots: SnapshotSource,
     /// Wakes the first stage.
     pub(super) waker: Waker,
-    cluster: Option<ClusterStatus>,
+    node: NodeHandle,
     /// The number of connections so far.
     pub(super) connections: AtomicU64,
     pub(super) peers: Mutex<Peers>,
@@ -65,7 +66,6 @@ pub struct Site {
     id_at_start: u64,
     /// The epoch whose former primary is known to be fenced; 0 if there is none.
     fenced_for: AtomicU64,
-    is_disk_usable: Box<dyn Fn() -> bool + Send + Sync>,
     pub(super) wants_fence: AtomicBool,
     pub(super) has_other_events: AtomicBool,
     pub(super) has_new_snapshot: AtomicBool,
@@ -108,7 +108,6 @@ impl Site {
     pub(super) fn new(node: &RunningNode, config: &StandbyConfig) -> Site {
         let shared = &node.shared;
         let handle = node.handle();
-        let disk = node.handle();
         let data = shared.data.as_deref().map(PathBuf::from).unwrap_or_default();
         let role = RoleFile::read(&data).ok().flatten();
         Site {
@@ -120,7 +119,6 @@ impl Site {
             fenced_for: AtomicU64::new(
                 role.filter(|role| role.has_fenced_former).map_or(0, |role| role.id),
             ),
-            is_disk_usable: Box::new(move || !disk.is_stalled() && !disk.is_low_on_space()),
             exchange: shared.identity.cluster,
             node_flags: Arc::clone(&shared.flags),
             readers: Readers { slots: None, ..shared.readers() },
@@ -131,7 +129,7 @@ impl Site {
                 request_snapshot: Arc::new(move || handle.request_snapshot()),
             },
             waker: node.waker(),
-            cluster: node.cluster_status.clone(),
+            node: node.handle(),
             connections: AtomicU64::new(0),
             peers: Mutex::default(),
             progress: Mutex::default(),
@@ -203,7 +201,7 @@ impl Site {
     }
 
     pub(super) fn is_disk_usable(&self) -> bool {
-        (self.is_disk_usable)()
+        !self.node.is_stalled() && !self.node.is_low_on_space()
     }
 
     pub fn set_differences_from_log(&self, differences: Vec<String>) {
@@ -237,7 +235,7 @@ impl Site {
     pub(super) fn note_former_primary(&self, theirs: &Epochs) {
         let own = self.flags().epochs();
         let epoch = own.current();
-        let former = own.promotions.iter().rev().nth(1).map_or(0, |promoted| promoted.epoch);
+        let former = own.beginnings().rev().nth(1).map_or(0, |promoted| promoted.epoch);
         let is_former = epoch != 0 && theirs.current() == former && theirs.fence.is_some();
         if !is_former || self.fenced_for.swap(epoch, Ordering::AcqRel) == epoch {
             return;
@@ -254,7 +252,7 @@ impl Site {
 
     /// The newest promotion in the log.
     pub(super) fn last_promotion(&self) -> Option<Promotion> {
-        let promoted = *self.flags().epochs().promotions.last()?;
+        let promoted = self.flags().epochs().beginnings().next_back()?;
         // Only the site that was promoted can know it.
         let is_own = self.flags().standby_id().unwrap_or(self.id_at_start) == promoted.epoch;
         let is_fenced = self.fenced_for.load(Ordering::Acquire) == promoted.epoch;
@@ -337,7 +335,7 @@ impl Site {
         let flags = self.flags();
         flags.wants_hash.store(true, Ordering::Relaxed);
         let committed = self.cursor(CursorKind::Committed);
-        let cluster = self.cluster.as_ref().map(ClusterStatus::log_status);
+        let cluster = self.node.cluster_status.as_deref().map(ClusterStatus::log_status);
         let own = self.own_state().unwrap_or_default();
         PeerStatus {
             standby_id: own.id,

@@ -9,13 +9,13 @@ use protocol::command::{
 use protocol::event::{FeesSet, TransferExecuted};
 use protocol::futures::ContractDefinition;
 use protocol::instrument::{AssetName, Symbol};
-use protocol::mirror::{MirrorPolicy, MirrorSet};
-use protocol::price_model::{PriceModel, PriceModelSet};
-use protocol::short_sales::{LendingTerms, LendingTermsSet, MarginRates};
+use protocol::mirror::MirrorPolicy;
+use protocol::price_model::PriceModel;
+use protocol::short_sales::{LendingTerms, MarginRates};
 use protocol::trading_day::TradingDay;
 use protocol::{
     AccountId, AssetId, Bytes, Event, FeeScope, InstrumentDefinition, InstrumentId,
-    InstrumentStatus, KeyKind, Price, RateLimitInterval, RateLimitKind,
+    InstrumentStatus, KeyKind, Price, RateLimitInterval, RateLimitKind, Text,
 };
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -137,6 +137,13 @@ impl VenueState {
         self.asset_name(*asset)
     }
 
+    /// The first account that owes this asset.
+    pub fn borrower_of(&self, asset: AssetName) -> Option<AccountName> {
+        let (account, _) =
+            self.loans.iter().find(|(_, owed)| self.asset_name(*owed) == Some(asset))?;
+        self.account_name(*account)
+    }
+
     pub fn symbols(&self) -> impl Iterator<Item = (InstrumentId, Symbol)> {
         self.symbols.iter().map(|(id, symbol)| (*id, *symbol))
     }
@@ -212,11 +219,9 @@ impl VenueState {
                 };
             }
             Event::RateLimitSet(event) => {
-                let limit = (event.kind, event.interval, event.interval_count);
-                match event.limit {
-                    0 => self.rate_limits.remove(&limit),
-                    limited => self.rate_limits.insert(limit, limited),
-                };
+                let id = (event.kind, event.interval, event.interval_count);
+                let limit = (event.limit != 0).then_some(event.limit);
+                set_entry(&mut self.rate_limits, Some(&id), limit);
             }
             Event::VenueLimitsSet(event) => self.limits = event.limits,
             Event::IdempotencyWindowSet(event) => self.idempotency_window_s = event.window_s,
@@ -236,31 +241,37 @@ impl VenueState {
                 }
             }
             Event::TradingDaySet(event) => {
-                if let Some(symbol) = self.symbols.get(&event.instrument) {
-                    match event.current() {
-                        Some(day) => self.trading_days.insert(*symbol, day),
-                        None => self.trading_days.remove(symbol),
-                    };
-                }
+                let symbol = self.symbols.get(&event.instrument);
+                set_entry(&mut self.trading_days, symbol, event.current());
             }
             Event::CommissionAssetSet(event) => self.charges_in_quote = event.is_quote,
             Event::MarginRatesSet(event) => self.margin_rates = event.rates,
-            Event::LendingTermsSet(event) => self.set_lending_terms(event),
+            Event::LendingTermsSet(event) => {
+                let symbol = self.symbols.get(&event.instrument);
+                let is_set = event.terms != LendingTerms::default();
+                set_entry(&mut self.lending, symbol, is_set.then_some(event.terms));
+            }
             Event::LoanChanged(loan) if loan.borrowed.is_zero() => {
                 self.loans.remove(&(loan.account, loan.asset));
             }
             Event::LoanChanged(loan) => {
                 self.loans.insert((loan.account, loan.asset));
             }
-            Event::MirrorSet(event) => self.set_mirror(event),
-            Event::PriceModelSet(event) => self.set_price_model(event),
+            Event::MirrorSet(event) => {
+                let symbol = self.symbols.get(&event.instrument);
+                let is_set = event.account != AccountId::NONE;
+                set_entry(&mut self.mirrors, symbol, is_set.then_some(event.policy));
+            }
+            Event::PriceModelSet(event) => {
+                let symbol = self.symbols.get(&event.instrument);
+                let is_set = !event.model.is_none();
+                set_entry(&mut self.price_models, symbol, is_set.then_some(event.model));
+            }
             Event::RiskLimitsSet(event) => {
                 let account = self.names.get(&event.account).copied().unwrap_or_default();
                 let symbol = self.symbols.get(&event.instrument).copied().unwrap_or_default();
-                match event.limits == RiskLimits::default() {
-                    true => self.risk.remove(&(account, symbol)),
-                    false => self.risk.insert((account, symbol), event.limits),
-                };
+                let is_set = event.limits != RiskLimits::default();
+                set_entry(&mut self.risk, Some(&(account, symbol)), is_set.then_some(event.limits));
             }
             Event::ConfigurationRecorded(event) => {
                 self.configuration.insert(event.item, event.fields);
@@ -286,46 +297,24 @@ impl VenueState {
         }
     }
 
-    fn set_lending_terms(&mut self, event: &LendingTermsSet) {
-        let Some(symbol) = self.symbols.get(&event.instrument) else { return };
-        if event.terms == LendingTerms::default() {
-            self.lending.remove(symbol);
-        } else {
-            self.lending.insert(*symbol, event.terms);
-        }
-    }
-
-    fn set_mirror(&mut self, event: &MirrorSet) {
-        let Some(symbol) = self.symbols.get(&event.instrument) else { return };
-        match event.account {
-            AccountId::NONE => self.mirrors.remove(symbol),
-            _ => self.mirrors.insert(*symbol, event.policy),
-        };
-    }
-
-    fn set_price_model(&mut self, event: &PriceModelSet) {
-        let Some(symbol) = self.symbols.get(&event.instrument) else { return };
-        if event.model.is_none() {
-            self.price_models.remove(symbol);
-        } else {
-            self.price_models.insert(*symbol, event.model);
-        }
-    }
-
     fn set_fees(&mut self, event: &FeesSet) {
         let rates = Rates { maker: event.maker, taker: event.taker };
-        match event.scope {
-            FeeScope::Venue => self.venue_fees = Some(rates),
+        let (own_rates, name) = match event.scope {
+            FeeScope::Venue => return self.venue_fees = Some(rates),
             FeeScope::Instrument => {
-                if let Some(symbol) = self.symbols.get(&event.instrument) {
-                    self.instrument_fees.insert(*symbol, rates);
-                }
+                (&mut self.instrument_fees, self.symbols.get(&event.instrument))
             }
-            FeeScope::Account => {
-                if let Some(name) = self.names.get(&event.account) {
-                    self.account_fees.insert(*name, rates);
-                }
-            }
+            FeeScope::Account => (&mut self.account_fees, self.names.get(&event.account)),
+        };
+        set_entry(own_rates, name, (!event.is_removal()).then_some(rates));
+    }
+
+    /// The rates that are set in this scope. `name` is empty for the venue.
+    pub fn fees(&self, scope: FeeScope, name: &Text<32>) -> Option<Rates> {
+        match scope {
+            FeeScope::Venue => self.venue_fees,
+            FeeScope::Instrument => self.instrument_fees.get(name).copied(),
+            FeeScope::Account => self.account_fees.get(name).copied(),
         }
     }
 
@@ -341,4 +330,13 @@ impl VenueState {
     pub fn asset_name(&self, asset: AssetId) -> Option<AssetName> {
         self.assets.get(&asset).copied()
     }
+}
+
+/// Inserts the value, or removes the entry if there is no value. An unknown key changes nothing.
+fn set_entry<K: Ord + Copy, V>(map: &mut BTreeMap<K, V>, key: Option<&K>, value: Option<V>) {
+    let Some(key) = key else { return };
+    match value {
+        Some(value) => map.insert(*key, value),
+        None => map.remove(key),
+    };
 }

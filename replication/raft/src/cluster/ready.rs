@@ -37,7 +37,7 @@ impl Cluster {
                 self.begin_ready(&mut pending.ready, send)?;
                 pending.is_begun = true;
             }
-            if let Err(error) = self.entries_mut()?.log.write() {
+            if let Err(error) = self.entries_mut()?.log.persist() {
                 // On a full disk the remaining steps wait. Nothing has been acknowledged.
                 self.pending_ready = error.is_retryable().then_some(pending);
                 return Err(error);

@@ -59,36 +59,30 @@ fn nodes_of_one_cluster_with_one_key_link() {
 }
 
 #[test]
-fn a_node_greets_as_the_release_did_until_it_is_upgraded_and_links_with_both() {
-    let (released, upgraded) = (hello(2, 7), Hello { rules: RULES_BNB, ..hello(1, 7) });
-    let schemas = [0x0bad_f552_d55f_e77d_u64, 0x0a68_6262_cd8b_14d6].map(u64::to_le_bytes).concat();
+fn a_node_greets_as_the_previous_release_until_the_rules_are_raised_and_links_with_both() {
+    let released = Hello { rules: RULES_PREVIOUS_RELEASE, ..hello(2, 7) };
+    let upgraded = Hello { rules: RULES_PREVIOUS_RELEASE + 1, ..hello(1, 7) };
+    let schemas = [0x92c1_0711_e74f_f72f_u64, 0x05b0_2abd_778c_ca66].map(u64::to_le_bytes).concat();
     assert_eq!(released.to_bytes()[64..], schemas);
     assert_ne!(upgraded.to_bytes()[64..], schemas);
-    let of_version_4 = Hello { rules: RULES_OPERATIONS, ..released };
-    assert_eq!(of_version_4.to_bytes()[64..72], 0x9e8a_2189_a386_f149_u64.to_le_bytes());
-    assert_eq!(Hello::read(&of_version_4.to_bytes()), Some(of_version_4));
     let mut sides =
         [side(Side::Dials, b"secret", released), side(Side::Accepts, b"secret", upgraded)];
     assert_eq!(shake(&mut sides), [Ok(()), Ok(())]);
 }
 
 #[test]
-fn the_schemas_of_futures_are_announced_only_once_their_rules_are_in_force() {
-    let schemas = |rules| Hello { rules, ..hello(1, 7) }.to_bytes()[64..].to_vec();
-    let before = [0x7020_1dab_fb03_5604_u64, 0x01b9_db43_647e_25fb];
-    assert_eq!(schemas(RULES_FIX), before.map(u64::to_le_bytes).concat());
-    assert_ne!(schemas(RULES_FUTURES), schemas(RULES_FIX));
-    assert_ne!(schemas(RULES_RECORDED_VOLUME), schemas(RULES_FUTURES));
-    assert_ne!(schemas(RULES_JOINT_PRICES), schemas(RULES_EPOCHS));
-    assert_ne!(schemas(RULES_VARIED_SIZES), schemas(RULES_JOINT_PRICES));
-    let newest = Hello { rules: RULES_FUTURES, ..hello(1, 7) };
-    assert_eq!(Hello::read(&newest.to_bytes()), Some(newest));
+fn a_node_of_release_0_10_gets_no_link() {
+    let schemas = [0x53aa_2e34_f290_30f0_u64, 0x72cc_53c4_b0b0_a466].map(u64::to_le_bytes).concat();
+    let mut bytes = hello(2, 7).to_bytes();
+    bytes[64..].copy_from_slice(&schemas);
+    let mut accepts = side(Side::Accepts, b"secret", hello(1, 7));
+    assert_eq!(accepts.receive(&bytes, |_| true), Err(LinkRejection::OtherFormat));
 }
 
 #[test]
 fn others_do_not() {
     use LinkRejection::{OtherCluster, OtherKey, OtherNumber};
-    for encryption in Encryption::ALL {
+    for encryption in Encryption::ANNOUNCED {
         for (secret, theirs, expected) in [
             ("other", hello(2, 7), [Ok(()), Err(OtherKey)]),
             ("secret", hello(2, 8), [Err(OtherCluster), Err(OtherCluster)]),

@@ -47,6 +47,7 @@ pub(crate) struct Engine {
     slots: BTreeMap<u8, (u32, u64)>,
     pub(crate) executed: BTreeSet<u32>,
     pub(crate) sequence: u64,
+    pub(crate) id_skips: u64,
 }
 
 /// The result of a command, for the gateway.
@@ -64,6 +65,7 @@ impl Engine {
         bug: Option<HostBug>,
     ) -> Result<Option<CommandResult>, Violation> {
         self.sequence += 1;
+        self.id_skips += u64::from(matches!(command, Command::SkipAllIds(_)));
         let knows_copies = bug != Some(HostBug::ExecutesCopies);
         let Origin { node, incarnation, number, .. } = command.envelope().origin;
         let slot = self.slots.entry(node).or_default();
@@ -129,6 +131,8 @@ pub(crate) struct Host {
     will_fail: bool,
     /// It notices every change of leader or link.
     pub(crate) is_attentive: bool,
+    /// Its gateway proposes nothing for now.
+    pub(crate) holds_commands: bool,
     /// The only time at which it sends a read index request. `None`: it sends them regularly.
     pub(crate) read_request_at: Option<u64>,
     /// The id of the newest read index request, and the sequence that its result must reach.
@@ -195,6 +199,7 @@ impl Host {
             events_end: 0,
             will_fail: false,
             is_attentive: false,
+            holds_commands: false,
             read_request_at: None,
             read_request: (0, 0),
         }
@@ -457,7 +462,7 @@ impl Host {
             batch.extend_from_slice(record);
             count += 1;
         }
-        if count == 0 || cluster.propose(&batch, count as u32).is_err() {
+        if count == 0 || self.holds_commands || cluster.propose(&batch, count as u32).is_err() {
             return;
         }
         gateway.taken += count;

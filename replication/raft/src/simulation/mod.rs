@@ -330,10 +330,10 @@ impl World {
     /// Heals all faults.
     pub(crate) fn heal(&mut self) {
         self.is_healed = true;
-        for at in 0..NODES {
-            self.hosts[at].paused_until = 0;
-            self.hosts[at].disk.set_capacity(None);
-            if let Some(cluster) = &mut self.hosts[at].cluster {
+        for host in &mut self.hosts {
+            host.paused_until = 0;
+            host.disk.set_capacity(None);
+            if let Some(cluster) = &mut host.cluster {
                 cluster.faults.crashes_after = None;
             }
         }

@@ -84,10 +84,34 @@ fn after_two_lost_disks_nobody_leads_until_the_third_log_is_recovered() {
         world.oracle.reset();
         world.steps(1_000).unwrap();
         assert_eq!(world.leader(), None);
-        at(&mut world, survivor).recover(false).unwrap();
+        at(&mut world, survivor).recover().unwrap();
         until(&mut world, 3_000, "three votes", |world| world.hosts.iter().all(Host::has_vote));
         wait_for_responses(&mut world, 1_000);
         heal_and_check(world);
+    }
+}
+
+#[test]
+fn ids_skip_once_after_all_have_lost_power_also_if_all_rejoin_before_the_first_command() {
+    for holds_commands in [false, true] {
+        let mut world = world(Durability::Async);
+        for node in 0..NODES {
+            world.kill(node, 20);
+            world.hosts[node].cut_power(1);
+            world.hosts[node].holds_commands = holds_commands;
+        }
+        world.oracle.reset();
+        until(&mut world, 100, "all run", |world| {
+            world.hosts.iter().all(|host| host.cluster.is_some())
+        });
+        (0..NODES).for_each(|node| at(&mut world, node).enable_id_skips());
+        until(&mut world, 3_000, "three votes", |world| world.hosts.iter().all(Host::has_vote));
+        world.hosts.iter_mut().for_each(|host| host.holds_commands = false);
+        wait_for_responses(&mut world, 2_000);
+        let leader = world.leader().unwrap();
+        world.kill(leader, 1_000);
+        wait_for_new_leader(&mut world, 2_000);
+        assert_eq!(world.hosts[world.leader().unwrap()].engine.id_skips, 1, "{holds_commands}");
     }
 }
 

@@ -73,7 +73,9 @@ pub(super) fn config(
         (_, Some("TLSv1.2")) => vec![&TLS12],
         _ => vec![&TLS13, &TLS12],
     };
-    let builder = ClientConfig::builder_with_protocol_versions(&versions).dangerous();
+    let builder =
+        ClientConfig::builder_with_provider(tls::provider()).with_protocol_versions(&versions);
+    let builder = builder.map_err(|error| error.to_string())?.dangerous();
     let verifier = Verifier::new(parameters, mode, certificates)?;
     let builder = builder.with_custom_certificate_verifier(Arc::new(verifier));
     let mut config = match parameters.file("sslcert", ".postgresql/postgresql.crt") {
@@ -157,7 +159,7 @@ impl Verifier {
             roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
         }
         roots.add_parsable_certificates(trusted.iter().cloned());
-        let algorithms = crypto::ring::default_provider().signature_verification_algorithms;
+        let algorithms = tls::provider().signature_verification_algorithms;
         Ok(Verifier { check, roots, trusted, algorithms })
     }
 }
@@ -167,7 +169,7 @@ fn decode(certificate: &CertificateDer<'_>) -> Result<Certificate, Error> {
 }
 
 fn verify_validity(certificate: &Certificate, now: UnixTime) -> Result<(), Error> {
-    let validity = &certificate.tbs_certificate.validity;
+    let validity = certificate.tbs_certificate().validity();
     if now.as_secs() < validity.not_before.to_unix_duration().as_secs() {
         return Err(CertificateError::NotValidYet.into());
     }
@@ -179,9 +181,9 @@ fn verify_validity(certificate: &Certificate, now: UnixTime) -> Result<(), Error
 
 /// libpq takes the common name of a certificate that has no alternative names.
 fn has_only_common_name(certificate: &Certificate, host: &str) -> bool {
-    let certificate = &certificate.tbs_certificate;
-    let mut extensions = certificate.extensions.iter().flatten();
-    let mut names = certificate.subject.0.iter().flat_map(|part| part.0.iter());
+    let certificate = certificate.tbs_certificate();
+    let mut extensions = certificate.extensions().into_iter().flatten();
+    let mut names = certificate.subject().iter();
     let common_name = names.find(|name| name.oid == rfc4519::CN);
     !extensions.any(|extension| extension.extn_id == rfc5280::ID_CE_SUBJECT_ALT_NAME)
         && common_name.is_some_and(|name| name.value.value().eq_ignore_ascii_case(host.as_bytes()))
@@ -242,7 +244,7 @@ impl ServerCertVerifier for Verifier {
                 &self.algorithms,
             );
         }
-        let key = decode(certificate)?.tbs_certificate.subject_public_key_info.to_der();
+        let key = decode(certificate)?.tbs_certificate().subject_public_key_info().to_der();
         let key = key.map_err(|_| CertificateError::BadEncoding)?.into();
         crypto::verify_tls13_signature_with_raw_key(message, &key, signature, &self.algorithms)
     }

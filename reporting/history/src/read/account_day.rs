@@ -43,20 +43,16 @@ pub(super) fn utc_accounts(
     of_day: &str,
 ) -> Result<BTreeSet<String>, Error> {
     let without_days = format!("symbol NOT IN (SELECT symbol FROM {})", TRADING_DAYS.name);
-    let mut accounts = BTreeSet::new();
     if !exists(database, &INSTRUMENTS, &without_days)? {
-        return Ok(accounts);
+        return Ok(BTreeSet::new());
     }
     let active = format!("SELECT account FROM {}", DAILY.name);
     let only = format!(
         "account NOT IN ({active} WHERE {of_day}) \
          AND (account IN ({active} WHERE {without_days}) OR account NOT IN ({active}))"
     );
-    database.read(&ACCOUNTS, &only, &mut |row| {
-        accounts.insert(row.text("account")?.to_owned());
-        Some(())
-    })?;
-    Ok(accounts)
+    let accounts = database.rows(&ACCOUNTS, &only, |row| row.text("account").map(str::to_owned))?;
+    Ok(accounts.into_iter().collect())
 }
 
 /// When the last trading day before this date has ended, for the symbols that `own` selects.
@@ -65,29 +61,20 @@ fn trading_day_start(database: &mut dyn Database, day: u64, own: &str) -> Result
     let table = TRADING_DAYS.name;
     let last_date =
         format!("(SELECT MAX(day) FROM {table} WHERE {own} AND day < '{}')", day_text(day));
-    let ends = rows(database, &format!("{own} AND day = {last_date}"))?.into_iter().map(|row| {
+    let only = format!("{own} AND day = {last_date}");
+    let ends = database.rows(&TRADING_DAYS, &only, TradingDayRow::read)?.into_iter().map(|row| {
         if row.is_current { OPEN_END } else { row.ended.map_or(midnight, |ended| ended.0 + 1) }
     });
     if let Some(end) = ends.max() {
         return Ok(end);
     }
     // An operator may have opened the first trading day before its date.
-    let first = rows(database, &format!("{own} ORDER BY day LIMIT 1"))?;
+    let only = format!("{own} ORDER BY day LIMIT 1");
+    let first = database.rows(&TRADING_DAYS, &only, TradingDayRow::read)?;
     Ok(first.first().map_or(midnight, |row| row.began.0.min(midnight)))
 }
 
-fn rows(database: &mut dyn Database, only: &str) -> Result<Vec<TradingDayRow>, Error> {
-    let mut rows = Vec::new();
-    database
-        .read(&TRADING_DAYS, only, &mut |row| TradingDayRow::read(row).map(|day| rows.push(day)))?;
-    Ok(rows)
-}
-
 fn exists(database: &mut dyn Database, table: &'static Table, only: &str) -> Result<bool, Error> {
-    let mut has_row = false;
-    database.read(table, &format!("{only} ORDER BY symbol LIMIT 1"), &mut |_| {
-        has_row = true;
-        Some(())
-    })?;
-    Ok(has_row)
+    let first = database.rows(table, &format!("{only} ORDER BY symbol LIMIT 1"), |_| Some(()))?;
+    Ok(!first.is_empty())
 }

@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write};
 
+use pnl::text::exact;
 use protocol::date::{day_text, parse_day};
 use protocol::rules::DISCOUNT_ASSET;
 use protocol::text::grouped;
@@ -13,10 +14,10 @@ use serde_json::{Value as Json, json};
 use super::account_day;
 use super::cell::OneLine;
 use super::error::Error;
-use super::money::{money, plain};
+use super::money::money;
 use super::short_sales::ShortSalesOfDay;
 use crate::database::Database;
-use crate::rows::FuturesDay;
+use crate::rows::{FuturesDay, reason_text};
 use crate::save;
 use crate::tables::*;
 use crate::trading_days::{TradeTotals, TradingDayRow};
@@ -91,13 +92,9 @@ pub(crate) fn read(database: &mut dyn Database, day: u64) -> Result<DailyReport,
     let of_day = format!("day = '{text}'");
     let sequence = save::progress(database)?.map_or(0, |it| it.sequence);
     let mut page = DailyReport { day: text, sequence, ..DailyReport::default() };
-    database.read(&DAILY, &of_day, &mut |row| {
-        page.accounts.push(activity(row)?);
-        Some(())
-    })?;
-    database.read(&DAILY_REJECTIONS, &of_day, &mut |row| {
-        page.rejections.push((row.text("reason")?.to_owned(), row.integer("count")?));
-        Some(())
+    page.accounts = database.rows(&DAILY, &of_day, activity)?;
+    page.rejections = database.rows(&DAILY_REJECTIONS, &of_day, |row| {
+        Some((row.text("reason")?.to_owned(), row.integer("count")?))
     })?;
     page.short_sales = ShortSalesOfDay::read(database, &of_day)?;
     let trading_days = trading_days(database, day)?;
@@ -123,10 +120,8 @@ pub(crate) fn read(database: &mut dyn Database, day: u64) -> Result<DailyReport,
     for (symbol, traded) in page.instruments.iter_mut().filter(|(_, traded)| traded.day.is_none()) {
         let (symbol, opened) = (quoted(symbol), day * DAY_NS);
         let only = format!("symbol = {symbol} AND interval = '1d' AND opened_ns = {opened}");
-        database.read(&CANDLES, &only, &mut |row| {
-            traded.totals = TradeTotals::read(row)?;
-            Some(())
-        })?;
+        traded.totals =
+            database.rows(&CANDLES, &only, TradeTotals::read)?.pop().unwrap_or_default();
     }
     for activity in page.accounts.iter_mut().filter(|it| it.fills > 0) {
         if let Some(traded) = page.instruments.get(&activity.symbol) {
@@ -143,12 +138,10 @@ fn trading_days(
     database: &mut dyn Database,
     day: u64,
 ) -> Result<BTreeMap<String, TradingDayRow>, Error> {
-    let mut days = BTreeMap::new();
-    database.read(&TRADING_DAYS, &format!("day = '{}'", day_text(day)), &mut |row| {
-        days.insert(row.text("symbol")?.to_owned(), TradingDayRow::read(row)?);
-        Some(())
+    let days = database.rows(&TRADING_DAYS, &format!("day = '{}'", day_text(day)), |row| {
+        Some((row.text("symbol")?.to_owned(), TradingDayRow::read(row)?))
     })?;
-    Ok(days)
+    Ok(days.into_iter().collect())
 }
 
 /// The base and quote assets of the symbols whose base asset an account has or has had. `None` if there is no such account.
@@ -157,27 +150,16 @@ pub(crate) fn held_pairs(
     account: &str,
 ) -> Result<Option<Vec<(String, String)>>, Error> {
     let of_account = format!("account = {}", quoted(account));
-    let mut exists = false;
-    database.read(&ACCOUNTS, &of_account, &mut |_| {
-        exists = true;
-        Some(())
-    })?;
+    let exists = !database.rows(&ACCOUNTS, &of_account, |_| Some(()))?.is_empty();
     let assets = format!("(SELECT asset FROM {} WHERE {of_account})", BALANCES.name);
     let mut pairs = Vec::new();
     for column in ["base_asset", "quote_asset"] {
         // An account that has only cash or a futures wallet counts in that.
         if pairs.is_empty() {
-            database.read(
-                &INSTRUMENTS,
-                &format!("{column} IN {assets} ORDER BY symbol"),
-                &mut |row| {
-                    pairs.push((
-                        row.text("base_asset")?.to_owned(),
-                        row.text("quote_asset")?.to_owned(),
-                    ));
-                    Some(())
-                },
-            )?;
+            let only = format!("{column} IN {assets} ORDER BY symbol");
+            pairs = database.rows(&INSTRUMENTS, &only, |row| {
+                Some((row.text("base_asset")?.to_owned(), row.text("quote_asset")?.to_owned()))
+            })?;
         }
     }
     Ok(exists.then_some(pairs))
@@ -197,12 +179,9 @@ pub(crate) fn newest(database: &mut dyn Database) -> Result<Option<u64>, Error> 
 }
 
 fn newest_in(database: &mut dyn Database, table: &'static Table) -> Result<Option<u64>, Error> {
-    let mut newest = None;
-    database.read(table, &format!("day = (SELECT MAX(day) FROM {})", table.name), &mut |row| {
-        newest = parse_day(row.text("day")?);
-        Some(())
-    })?;
-    Ok(newest)
+    let only = format!("day = (SELECT MAX(day) FROM {})", table.name);
+    let mut days = database.rows(table, &only, |row| row.text("day").map(parse_day))?;
+    Ok(days.pop().flatten())
 }
 
 /// Adds the commissions that were not deducted from the received asset. The daily totals lack those that the BNB
@@ -373,7 +352,7 @@ impl DailyReport {
             writeln!(out, "\nRejected")?;
         }
         for (reason, count) in &self.rejections {
-            writeln!(out, "  {:>12}  {}", grouped(*count), OneLine(reason))?;
+            writeln!(out, "  {:>12}  {}", grouped(*count), OneLine(reason_text(reason)))?;
         }
         Ok(())
     }
@@ -389,7 +368,7 @@ impl DailyReport {
             }
             let (quantity, paid) = (money(side.quantity, base), money(side.quote, quote));
             writeln!(out, "  {word}  {quantity} for {paid}")?;
-            let (best, worst) = (plain(side.best), plain(side.worst));
+            let (best, worst) = (exact(side.best), exact(side.worst));
             writeln!(out, "          best at {best}, worst at {worst}")?;
             for (fee, asset) in [
                 (side.commission, received),
@@ -471,7 +450,7 @@ impl DailyReport {
         });
         let rejections = self.rejections.iter();
         let rejections =
-            rejections.map(|(reason, count)| json!({"reason": reason, "count": count}));
+            rejections.map(|(reason, count)| json!({"reason": reason, "text": reason_text(reason), "count": count}));
         let mut json = json!({
             "day": self.day,
             "sequence": self.sequence,

@@ -80,8 +80,7 @@ impl History {
         deadline: Instant,
     ) -> Result<bool, Error> {
         loop {
-            let progress = save::progress(self.database.as_mut())?;
-            if progress.is_some_and(|it| it.stamp >= before || it.sequence >= sequence) {
+            if self.written()?.is_some_and(|(stamp, last)| stamp >= before || last >= sequence) {
                 return Ok(true);
             }
             if Instant::now() >= deadline {
@@ -89,6 +88,12 @@ impl History {
             }
             thread::sleep(POLL_INTERVAL);
         }
+    }
+
+    /// The stamp and the sequence of the last command that the tables hold.
+    pub fn written(&mut self) -> Result<Option<(Stamp, u64)>, Error> {
+        let progress = save::progress(self.database.as_mut())?;
+        Ok(progress.map(|progress| (progress.stamp, progress.sequence)))
     }
 
     /// An account's orders on an instrument, by the time at which they were placed.
@@ -322,12 +327,8 @@ impl History {
         only: &str,
         read: impl Fn(Row<'_>, &Ids) -> Option<T>,
     ) -> Result<Vec<T>, Error> {
-        let (ids, mut found) = (&self.ids, Vec::new());
-        self.database.read(table, only, &mut |row| {
-            found.push(read(row, ids)?);
-            Some(())
-        })?;
-        Ok(found)
+        let database: &mut dyn Database = self.database.as_mut();
+        Ok(database.rows(table, only, |row| read(row, &self.ids))?)
     }
 
     /// Loads the ids of the symbol and the account before rows with these names are read.

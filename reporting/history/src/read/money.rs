@@ -1,23 +1,12 @@
 //! Amounts as the daily report writes them.
 
+use pnl::text::exact;
 use protocol::Amount;
-use protocol::text::grouped;
 
 use super::cell::OneLine;
 
-/// An amount without trailing zeros.
-pub(super) fn plain(amount: Amount) -> String {
-    let text = Amount(amount.0.abs()).to_string();
-    let sign = if amount.0 < 0 { "-" } else { "" };
-    let (integer, fraction) = text.split_once('.').unwrap_or((&text, ""));
-    match fraction.trim_end_matches('0') {
-        "" => format!("{sign}{}", grouped(integer)),
-        fraction => format!("{sign}{}.{fraction}", grouped(integer)),
-    }
-}
-
 pub(super) fn money(amount: Amount, asset: &str) -> String {
-    format!("{} {}", plain(amount), OneLine(asset))
+    format!("{} {}", exact(amount), OneLine(asset))
 }
 
 #[cfg(test)]
@@ -33,7 +22,7 @@ mod tests {
             (-99_999_999_950_000_000, "-999,999,999.5"),
             (1, "0.00000001"),
         ] {
-            assert_eq!(plain(Amount(units)), expected);
+            assert_eq!(exact(Amount(units)), expected);
         }
     }
 }

@@ -15,6 +15,7 @@ use protocol::{
 use super::error::Error;
 use super::short_sales::{BorrowFee, ShortSalesOfDay};
 use crate::database::Database;
+use crate::rows::reason_text;
 use crate::tables::*;
 use crate::value::{Row, quoted};
 
@@ -53,6 +54,19 @@ struct Transfer {
     amount: Amount,
     /// Set if it is no transfer, but the borrow fee for this stock.
     borrowed: Option<InstrumentId>,
+}
+
+impl Transfer {
+    /// Reads a row of `ledger` or of `loan_changes`.
+    fn read(row: Row<'_>, assets: &BTreeMap<String, AssetId>) -> Option<Transfer> {
+        Some(Transfer {
+            sequence: row.integer("sequence")?,
+            time: Stamp(row.integer("time")?),
+            asset: *assets.get(row.text("asset")?)?,
+            amount: row.amount("change")?,
+            borrowed: None,
+        })
+    }
 }
 
 /// What moves the equity of a futures wallet.
@@ -144,9 +158,7 @@ impl Day<'_> {
         only: &str,
         read: impl Fn(Row<'_>) -> Option<T>,
     ) -> Result<Vec<T>, Error> {
-        let mut rows = Vec::new();
-        self.database.read(table, only, &mut |row| read(row).map(|value| rows.push(value)))?;
-        Ok(rows)
+        Ok(self.database.rows(table, only, read)?)
     }
 
     fn define_symbols(&mut self) -> Result<Vec<Symbol>, Error> {
@@ -283,7 +295,8 @@ impl Day<'_> {
         tracker.revalue();
     }
 
-    /// The account's fills by trade. Only those of stop orders have their expected price yet.
+    /// The account's fills by trade. Only those of stop orders and of market orders in auctions have their expected
+    /// price yet.
     fn fills(
         &mut self,
         symbols: &[Symbol],
@@ -326,6 +339,16 @@ impl Day<'_> {
         rows.into_iter().for_each(|(trade, fill)| {
             fills.entry((fill.instrument, trade)).or_default().push(fill)
         });
+        // A move while a market order waits for its auction is no slippage.
+        let waited = format!("{takers} AND type = 'MARKET' AND working_since_ns < updated_ns");
+        let mut auction_prices = BTreeMap::from_iter(
+            self.rows(&ORDERS, &waited, |row| Some((OrderId(row.integer("order_id")?), None)))?,
+        );
+        for fill in fills.values_mut().flatten() {
+            if let Some(auction_price) = auction_prices.get_mut(&fill.order) {
+                fill.expected = Some(*auction_price.get_or_insert(fill.price));
+            }
+        }
         Ok(fills)
     }
 
@@ -334,16 +357,7 @@ impl Day<'_> {
             "cause IN ('opening', 'deposit', 'withdrawal', 'prevented match', 'wallet transfer')";
         let (only, assets) =
             (format!("{} AND {causes} ORDER BY sequence, line", self.of_day), self.assets.clone());
-        let rows = self.rows(&LEDGER, &only, |row| {
-            Some(Transfer {
-                sequence: row.integer("sequence")?,
-                time: Stamp(row.integer("time")?),
-                asset: *assets.get(row.text("asset")?)?,
-                amount: row.amount("change")?,
-                borrowed: None,
-            })
-        });
-        rows.map(VecDeque::from)
+        Ok(self.rows(&LEDGER, &only, |row| Transfer::read(row, &assets))?.into())
     }
 
     /// Subtracts the debts from the opening balances. Returns the assets that the account has ever owed.
@@ -411,15 +425,9 @@ impl Day<'_> {
         }
         let only = format!("{} AND cause = 'SET'", self.of_day);
         let assets = self.assets.clone();
-        transfers.extend(self.rows(&LOAN_CHANGES, &only, |row| {
-            Some(Transfer {
-                sequence: row.integer("sequence")?,
-                time: Stamp(row.integer("time")?),
-                asset: *assets.get(row.text("asset")?)?,
-                amount: -row.amount("change")?,
-                borrowed: None,
-            })
-        })?);
+        for debt in self.rows(&LOAN_CHANGES, &only, |row| Transfer::read(row, &assets))? {
+            transfers.push_back(Transfer { amount: -debt.amount, ..debt });
+        }
         transfers.make_contiguous().sort_by_key(|transfer| transfer.sequence);
         Ok(())
     }
@@ -651,7 +659,11 @@ impl Day<'_> {
         })?;
         Ok(counts
             .into_iter()
-            .map(|(reason, count)| RejectedOrders { code: None, reason, count })
+            .map(|(name, count)| RejectedOrders {
+                code: None,
+                reason: reason_text(&name).to_owned(),
+                count,
+            })
             .collect())
     }
 }

@@ -2,6 +2,7 @@
 
 use std::io::{self, Write};
 
+use pnl::text::exact;
 use protocol::short_sales::BuyInCause;
 use protocol::text::grouped;
 use protocol::{Amount, OrderId, Stamp};
@@ -9,7 +10,7 @@ use serde_json::{Value as Json, json};
 
 use super::cell::OneLine;
 use super::error::Error;
-use super::money::{money, plain};
+use super::money::money;
 use crate::database::Database;
 use crate::tables::{BORROW_FEES, BUY_INS, MARGIN_CALLS};
 use crate::value::Row;
@@ -53,30 +54,11 @@ pub(super) struct BuyIn {
 impl ShortSalesOfDay {
     /// `only` is a condition on the columns `day` and `account`.
     pub(super) fn read(database: &mut dyn Database, only: &str) -> Result<ShortSalesOfDay, Error> {
-        let mut day = ShortSalesOfDay::default();
-        database.read(&BORROW_FEES, only, &mut |row| {
-            BorrowFee::read(row).map(|fee| day.fees.push(fee))
-        })?;
-        database.read(&MARGIN_CALLS, only, &mut |row| {
-            day.margin_calls.push(MarginCall {
-                account: row.text("account")?.to_owned(),
-                asset: row.text("asset")?.to_owned(),
-                equity: row.amount("equity")?,
-                required: row.amount("required")?,
-            });
-            Some(())
-        })?;
-        database.read(&BUY_INS, only, &mut |row| {
-            day.buy_ins.push(BuyIn {
-                account: row.text("account")?.to_owned(),
-                symbol: row.text("symbol")?.to_owned(),
-                order: OrderId(row.integer("order_id")?),
-                cause: BuyInCause::parse(row.text("cause")?)?,
-                quantity: row.amount("quantity")?,
-            });
-            Some(())
-        })?;
-        Ok(day)
+        Ok(ShortSalesOfDay {
+            fees: database.rows(&BORROW_FEES, only, BorrowFee::read)?,
+            margin_calls: database.rows(&MARGIN_CALLS, only, MarginCall::read)?,
+            buy_ins: database.rows(&BUY_INS, only, BuyIn::read)?,
+        })
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -155,12 +137,21 @@ impl BorrowFee {
 }
 
 impl MarginCall {
+    fn read(row: Row<'_>) -> Option<MarginCall> {
+        Some(MarginCall {
+            account: row.text("account")?.to_owned(),
+            asset: row.text("asset")?.to_owned(),
+            equity: row.amount("equity")?,
+            required: row.amount("required")?,
+        })
+    }
+
     fn text(&self) -> String {
         format!(
             "{}: equity {}, required {}",
             OneLine(&self.account),
             money(self.equity, &self.asset),
-            plain(self.required)
+            exact(self.required)
         )
     }
 
@@ -175,6 +166,16 @@ impl MarginCall {
 }
 
 impl BuyIn {
+    fn read(row: Row<'_>) -> Option<BuyIn> {
+        Some(BuyIn {
+            account: row.text("account")?.to_owned(),
+            symbol: row.text("symbol")?.to_owned(),
+            order: OrderId(row.integer("order_id")?),
+            cause: BuyInCause::parse(row.text("cause")?)?,
+            quantity: row.amount("quantity")?,
+        })
+    }
+
     fn text(&self) -> String {
         let cause = match self.cause {
             BuyInCause::MarginCall => "a margin call",

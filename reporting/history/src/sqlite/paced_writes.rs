@@ -18,7 +18,8 @@ pub(super) fn enable() {
         let vfs = ffi::sqlite3_vfs_find(ptr::null());
         let Some(replace) = vfs.as_ref().and_then(|vfs| vfs.xSetSystemCall) else { return };
         for name in [c"pwrite", c"pwrite64"] {
-            replace(vfs, name.as_ptr(), Some(pwrite));
+            let code = replace(vfs, name.as_ptr(), Some(pwrite));
+            assert_eq!(code, ffi::SQLITE_OK, "the bundled SQLite has no call {name:?}");
         }
     });
 }

@@ -453,6 +453,7 @@ pub(super) struct FailedCheck {
     pub(super) check: Option<&'static str>,
     pub(super) part: CommandPart,
     pub(super) reason: RejectReason,
+    pub(super) text: &'static str,
     /// The values that the check compared.
     pub(super) values: Vec<(&'static str, String)>,
 }
@@ -478,25 +479,16 @@ pub(super) fn checks(
             .is_some_and(|day| !day.highest_price.is_zero()),
         facts,
     };
-    let mut passed = Vec::new();
     let all = checks_of(command, facts.rules).iter().flat_map(|part| part.iter());
-    for check in all.filter(|check| (check.applies)(&case)) {
-        let Some((part, reason)) = failed else {
-            passed.push(check.name);
-            continue;
-        };
-        if caused_rejection(check, part, reason) {
-            let (check, values) = (Some(check.name), Vec::new());
-            return Checks { passed, failed: Some(FailedCheck { check, part, reason, values }) };
-        }
-        passed.push(check.name);
-    }
-    let failed = failed.map(|(part, reason)| {
-        // The check is not in the list, so it is unknown which checks came before it.
-        passed.clear();
-        FailedCheck { check: None, part, reason, values: Vec::new() }
-    });
-    Checks { passed, failed }
+    let applied: Vec<_> = all.filter(|check| (check.applies)(&case)).collect();
+    let mut passed: Vec<_> = applied.iter().map(|check| check.name).collect();
+    let Some((part, reason)) = failed else { return Checks { passed, failed: None } };
+    let position = applied.iter().position(|check| caused_rejection(check, part, reason));
+    let check = position.map(|position| passed[position]);
+    // If the check is not in the list, it is unknown which checks came before it.
+    passed.truncate(position.unwrap_or(0));
+    let text = reason.text_during(case.definition.map(|definition| definition.status));
+    Checks { passed, failed: Some(FailedCheck { check, part, reason, text, values: Vec::new() }) }
 }
 
 /// Whether this check caused the rejection. In a cancel-replace, the new order goes through different checks

@@ -9,6 +9,7 @@ use protocol::command::{AccountName, RiskLimits, VenueLimits, account_permission
 use protocol::futures::ContractDefinition;
 pub(super) use protocol::number::decimal as short;
 use protocol::short_sales::{LendingTerms, MarginCalled};
+use protocol::synthetic::SyntheticBook;
 use protocol::{
     AccountId, Amount, AssetId, Event, InstrumentDefinition, InstrumentId, OrderId, Price,
     Quantity, Side, Stamp,
@@ -29,6 +30,7 @@ struct Iceberg {
 }
 
 /// **Invariants:** `icebergs` are open orders.
+#[derive(Default)]
 pub(super) struct VenueFacts {
     pub(super) story: Story,
     market: Market,
@@ -42,6 +44,7 @@ pub(super) struct VenueFacts {
     icebergs: BTreeMap<OrderId, Iceberg>,
     /// The contracts, with their mark prices. `market` takes them for spot symbols.
     pub(super) contracts: BTreeMap<InstrumentId, (ContractDefinition, Price)>,
+    synthetic_books: BTreeMap<InstrumentId, SyntheticBook>,
     short_sellers: BTreeSet<AccountId>,
     pub(super) lending_terms: BTreeMap<InstrumentId, LendingTerms>,
     /// The latest one for each account and currency, as far as this pass has seen it.
@@ -53,21 +56,7 @@ pub(super) struct VenueFacts {
 impl VenueFacts {
     /// The state of `engine`, which may be a new one before the first command.
     pub(super) fn of(engine: &Engine) -> VenueFacts {
-        let mut facts = VenueFacts {
-            story: Story::new(),
-            market: Market::new(HISTORY),
-            accounts: BTreeMap::new(),
-            limits: VenueLimits::default(),
-            rules: 0,
-            risk: BTreeMap::new(),
-            killed: BTreeSet::new(),
-            icebergs: BTreeMap::new(),
-            contracts: BTreeMap::new(),
-            short_sellers: BTreeSet::new(),
-            lending_terms: BTreeMap::new(),
-            margin_calls: BTreeMap::new(),
-            uncrossing: None,
-        };
+        let mut facts = VenueFacts { market: Market::new(HISTORY), ..VenueFacts::default() };
         let mut events = Vec::new();
         engine.describe(&mut events);
         events.iter().for_each(|event| facts.observe(event, engine.now()));
@@ -89,12 +78,14 @@ impl VenueFacts {
             | Event::InstrumentStatusSet(_)
             | Event::TradingRulesSet(_)
             | Event::TradingDaySet(_)
-            | Event::IndicativeChanged(_)
             | Event::SourceTraded(_)
             | Event::Trade(_) => self.market.apply(event, stamp),
             Event::AuctionUncrossed(it) => {
                 self.uncrossing = Some(it.instrument);
                 self.market.apply(event, stamp);
+            }
+            Event::SyntheticBookSet(set) => {
+                _ = self.synthetic_books.insert(set.instrument, set.book)
             }
             Event::AccountDefined(it) => {
                 self.accounts.insert(it.account, it.name);
@@ -105,7 +96,7 @@ impl VenueFacts {
                 }
             }
             Event::LendingTermsSet(set) => _ = self.lending_terms.insert(set.instrument, set.terms),
-            Event::MarginCalled(call) => {
+            Event::MarginCalled(call) if !call.is_met() => {
                 _ = self.margin_calls.insert((call.account, call.asset), *call)
             }
             Event::ContractDefined(it) => {
@@ -146,19 +137,17 @@ impl VenueFacts {
             Event::OrderClosed(it) => {
                 self.icebergs.remove(&it.order);
             }
+            Event::OrderFilled(it) if it.status == protocol::OrderStatus::Filled => {
+                self.icebergs.remove(&it.order);
+            }
             Event::OrderFilled(it) if it.is_maker => {
-                if it.status == protocol::OrderStatus::Filled {
-                    self.icebergs.remove(&it.order);
-                } else if let Some(iceberg) = self.icebergs.get_mut(&it.order) {
+                if let Some(iceberg) = self.icebergs.get_mut(&it.order) {
                     // After an uncross it shows a full part again.
                     iceberg.shown = match self.uncrossing == Some(iceberg.instrument) {
                         true => iceberg.part,
                         false => Quantity(iceberg.shown.0.saturating_sub(it.quantity.0)),
                     };
                 }
-            }
-            Event::OrderFilled(it) if it.status == protocol::OrderStatus::Filled => {
-                self.icebergs.remove(&it.order);
             }
             Event::IcebergRefilled(it) => self.show(it.order, it.quantity),
             Event::OrderReplaced(it) => {
@@ -196,9 +185,9 @@ impl VenueFacts {
         self.contracts.get(&id).map(|contract| contract.1)
     }
 
-    pub(super) fn is_collecting(&self, id: InstrumentId) -> bool {
-        let auction = self.instrument(id).and_then(|instrument| instrument.auction);
-        auction.is_some_and(|auction| auction.is_collecting)
+    /// `None` unless the instrument has synthetic levels now.
+    pub(super) fn synthetic_book(&self, id: InstrumentId) -> Option<&SyntheticBook> {
+        self.synthetic_books.get(&id).filter(|book| !book.is_empty())
     }
 
     /// The asset that an order of this side pays with.

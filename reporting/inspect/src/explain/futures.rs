@@ -138,24 +138,25 @@ impl AuditTrail {
         algo: &AlgoRequest,
         applied: &AppliedCommand<'_>,
     ) {
-        let kind = Command::kind_name(applied.command.kind()).unwrap_or("command");
+        if it.status == AlgoStatus::Expired {
+            self.on_liquidation(applied);
+        }
         let words = match it.status {
             AlgoStatus::New => return,
             AlgoStatus::Triggered => format!("triggered: it places order #{}", it.order),
             AlgoStatus::Finished => format!("finished: its order #{} is no longer open", it.order),
-            AlgoStatus::Rejected => format!("triggered, but its order is rejected: {}", it.reason),
-            AlgoStatus::Canceled => format!("canceled by {kind}"),
-            AlgoStatus::Expired => {
-                self.on_liquidation(applied);
-                let is_own = |event: &Event| matches!(event, Event::PositionChanged(it) if it.account == algo.account);
-                match algo.closes_position && applied.events.iter().any(is_own) {
-                    true => "expired with its position".to_owned(),
-                    false => format!("expired during {kind}"),
-                }
+            AlgoStatus::Rejected => {
+                format!("triggered, but its order is rejected: {}", it.reason.text())
+            }
+            AlgoStatus::Canceled | AlgoStatus::Expired => {
+                let reason = self.algo_close_reason(it.status, algo, applied);
+                self.expiry_cause = reason.map(|reason| reason.text().to_owned());
+                let status = it.status.as_str().to_ascii_lowercase();
+                reason.map_or(status.clone(), |reason| format!("{status}: {}", reason.text()))
             }
         };
         self.phase = OrderPhase::Algo(it.status);
-        self.rejection = Some(it.reason).filter(|_| it.status == AlgoStatus::Rejected);
+        self.rejection = (it.status == AlgoStatus::Rejected).then_some(it.reason);
         let details = [
             ("status", json!(it.status.as_str())),
             ("order", json!(it.order.0)),
@@ -164,11 +165,32 @@ impl AuditTrail {
         self.add_step(applied.at, "algo", words, details);
     }
 
+    /// An algo order's event has no reason, so it is known only where the command tells it.
+    fn algo_close_reason(
+        &self,
+        status: AlgoStatus,
+        algo: &AlgoRequest,
+        applied: &AppliedCommand<'_>,
+    ) -> Option<CloseReason> {
+        let changes_position = |event: &Event| matches!(event, Event::PositionChanged(change) if change.account == algo.account);
+        if status == AlgoStatus::Canceled {
+            Some(CloseReason::Requested)
+        } else if self.steps.last().is_some_and(|step| step.what == "liquidation") {
+            Some(CloseReason::Liquidation)
+        } else if algo.closes_position && applied.events.iter().any(changes_position) {
+            Some(CloseReason::ReduceOnly)
+        } else if matches!(applied.command, Command::MassCancel(_) | Command::SetKillSwitch(_)) {
+            Some(CloseReason::Exchange)
+        } else {
+            None
+        }
+    }
+
     /// Why an algo order has placed no order; `None` if it has.
     pub(super) fn why_not_triggered(&self, status: AlgoStatus) -> Option<String> {
         let algo = self.algo.as_ref().map(|it| &it.request)?;
         if let Some(reason) = self.rejection {
-            return Some(format!("a check failed when it was triggered: {reason}"));
+            return Some(format!("a check failed when it was triggered: {}", reason.text()));
         }
         if matches!(status, AlgoStatus::Triggered | AlgoStatus::Finished) {
             return None;
@@ -181,7 +203,18 @@ impl AuditTrail {
             (rate, false) => format!("reach {trigger} and then turn by {rate} basis points"),
         };
         let (lowest, highest) = (short(self.traded.lowest), short(self.traded.highest));
+        let has_reached = if algo.kind.waits_for_rise(algo.side) {
+            self.traded.highest >= algo.trigger_price
+        } else {
+            self.traded.lowest <= algo.trigger_price
+        };
+        let has_reached = has_reached && self.traded.trades > 0 && algo.callback_rate == 0;
         Some(match self.traded.trades {
+            _ if has_reached && !self.is_open() => format!("the {price} reached {trigger}"),
+            _ if has_reached => format!(
+                "the {price} reached {trigger}, but an algo order runs only in continuous trading, and only if its \
+                 price protection allows it"
+            ),
             0 => format!("the {price} did not {awaited}: there was no new one while it was open"),
             _ => {
                 format!("the {price} did not {awaited}: its new values were {lowest} to {highest}")

@@ -108,6 +108,7 @@ fn checks(checks: &Checks) -> Value {
             "check": failed.check,
             "part": failed.part.as_str(),
             "reason": failed.reason.as_str(),
+            "text": failed.text,
             "values": Value::Object(values.collect()),
         })
     });
@@ -131,7 +132,7 @@ fn status(it: &AuditTrail) -> &'static str {
     }
 }
 
-/// What others traded while the order was open, and the other side of the book at its end or now.
+/// What others traded, and the other side of the book at its end or now.
 fn market(it: &AuditTrail) -> Value {
     let traded = &it.traded;
     let opposite = it.book_context.opposite.map(|level| (level.price, level.quantity));
@@ -145,6 +146,7 @@ fn market(it: &AuditTrail) -> Value {
         "bestOpposite": text(price),
         "bestOppositeQuantity": text(quantity),
         "withinLimit": text(it.book_context.within),
+        "isSynthetic": it.is_in_synthetic_book,
         "instrumentStatus": it.book_context.status.map(|status| status.as_str()),
     })
 }

@@ -4,6 +4,8 @@
 //! The log is replayed, and only a limited amount of output is kept in memory. It works while a node runs on
 //! the folder, and reads the log as far as it is complete at that time.
 
+mod auction;
+mod book;
 mod checks;
 mod facts;
 mod faults;
@@ -63,6 +65,13 @@ pub fn explain(
 /// Like [`explain`], but returns a JSON document (docs/reference/diagnostics.md). Commands after `until` are left out.
 pub fn explain_json(data: &Path, order: &str, until: Option<Sequence>) -> Result<String> {
     Ok(json::document(&find(data, order, until, false)?).to_string())
+}
+
+/// Like [`explain`], but returns the text. Commands after `until` are left out.
+pub fn explain_text(data: &Path, order: &str, until: Sequence) -> Result<String> {
+    let mut out = Vec::new();
+    text::write(&find(data, order, Some(until), false)?, false, &mut out)?;
+    Ok(String::from_utf8(out)?)
 }
 
 fn find(

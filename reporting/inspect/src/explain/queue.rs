@@ -1,9 +1,12 @@
 //! The position of a resting order in its level's queue, and the causes of its changes.
 
+use cli_support::text::count;
 use engine::OrderBook;
+use protocol::synthetic::SyntheticBook;
 use protocol::{Amount, Event, OrderId, Price, Quantity, Side};
 use serde_json::{Map, Value, json};
 
+use super::book::better_levels;
 use super::facts::{VenueFacts, short, subject};
 use super::timeline::{CommandPosition, Step, fields, text};
 
@@ -21,6 +24,8 @@ pub(super) struct QueuePosition {
     pub(super) of: usize,
     /// The better levels of its side: their number and visible quantity.
     pub(super) better: (usize, Amount),
+    /// What a synthetic book shows at its price. That is no order, and has no place in the queue.
+    pub(super) synthetic: Option<Quantity>,
 }
 
 pub(super) fn sum(ahead: &[(OrderId, Quantity)]) -> Amount {
@@ -34,6 +39,7 @@ impl QueuePosition {
         order: OrderId,
         side: Side,
         price: Price,
+        synthetic_book: Option<&SyntheticBook>,
         facts: &VenueFacts,
     ) -> Option<QueuePosition> {
         let (mut ahead, mut of, mut is_there) = (Vec::new(), 0, false);
@@ -44,15 +50,23 @@ impl QueuePosition {
                 ahead.push((other, facts.shown(other, remaining)));
             }
         }
-        let levels = book.levels(side).take_while(|level| level.price != price);
-        let add = |(count, sum): (usize, Amount), shown| (count + 1, sum + shown);
-        let better = levels.map(|level| level.quantity).fold((0, Amount::ZERO), add);
-        is_there.then_some(QueuePosition { side, price, ahead, of, better })
+        let better = better_levels(book, side, price);
+        let synthetic = synthetic_book.map(|book| book.quantity_at(side, price));
+        is_there.then_some(QueuePosition { side, price, ahead, of, better, synthetic })
     }
 
     /// The position in the queue, counted from 1.
-    pub(super) fn number(&self) -> usize {
+    fn number(&self) -> usize {
         self.ahead.len() + 1
+    }
+
+    /// `2 of 3`. In a synthetic book, the first order of a level is not the next to be filled.
+    pub(super) fn place(&self) -> String {
+        match self.synthetic {
+            None => format!("{} of {}", self.number(), self.of),
+            Some(Quantity::ZERO) => "in a synthetic book".to_owned(),
+            Some(shown) => format!("beside {} of a synthetic book", short(shown)),
+        }
     }
 
     /// Updates the orders ahead, and describes why they changed.
@@ -70,6 +84,7 @@ impl QueuePosition {
         *causes = Causes::default();
         let orders = self.ahead.len();
         let left = match orders {
+            0 if self.synthetic.is_some() => "no other order is ahead of it".to_owned(),
             0 => "nothing is ahead of it".to_owned(),
             orders => format!("{} in {} ahead of it", short(now), count(orders, "order")),
         };
@@ -86,9 +101,9 @@ impl QueuePosition {
     /// The step of an order that comes to rest.
     pub(super) fn rests(&self, at: CommandPosition) -> Step {
         let side = self.side.as_str().to_ascii_lowercase();
-        let (number, of) = (self.number(), self.of);
-        let mut words = format!("rests: {side} {}, {number} of {of}", short(self.price));
+        let mut words = format!("rests: {side} {}, {}", short(self.price), self.place());
         words += &match self.ahead.len() {
+            0 if self.synthetic.is_some() => String::new(),
             0 => ", nothing is ahead of it in its level".to_owned(),
             orders => {
                 let ahead = short(sum(&self.ahead));
@@ -110,16 +125,11 @@ impl QueuePosition {
             ("ordersInLevel", json!(self.of)),
             ("ordersAhead", json!(self.ahead.len())),
             ("ahead", text(sum(&self.ahead))),
+            ("syntheticQuantity", self.synthetic.map_or(Value::Null, text)),
             ("betterLevels", json!(self.better.0)),
             ("betterQuantity", text(self.better.1)),
         ])
     }
-}
-
-/// `1 order`, `2 orders`
-pub(super) fn count(number: usize, of: &str) -> String {
-    let ending = if number == 1 { "" } else { "s" };
-    format!("{number} {of}{ending}")
 }
 
 /// What one command did to the orders ahead.

@@ -47,10 +47,7 @@ pub(super) struct Search {
 }
 
 /// An account's locked balances in the two assets of an instrument, before a command.
-#[derive(Debug, Clone, Copy)]
-struct LockedFunds {
-    assets: [(AssetId, Amount); 2],
-}
+type LockedFunds = [(AssetId, Amount); 2];
 
 impl Search {
     pub(super) fn run(
@@ -231,11 +228,10 @@ impl Search {
             Command::NewOrderList(it) => (it.account, it.instrument),
             _ => return None,
         };
-        let assets = [Side::Buy, Side::Sell].map(|side| {
+        Some([Side::Buy, Side::Sell].map(|side| {
             let asset = self.facts.paying(instrument, side);
             (asset, self.engine.balance(account, asset).1)
-        });
-        Some(LockedFunds { assets })
+        }))
     }
 
     /// The audit trails that start with this command.
@@ -283,8 +279,11 @@ impl Search {
             };
             let first = self.orders.map_or(order, |(first, _)| first);
             self.orders = Some((first, order));
-            let contract = Some(std::mem::replace(&mut contract, ContractTerms::PLAIN))
-                .filter(|_| self.facts.contracts.contains_key(&request.instrument));
+            let contract = self
+                .facts
+                .contracts
+                .contains_key(&request.instrument)
+                .then_some(std::mem::replace(&mut contract, ContractTerms::PLAIN));
             let algo = contract.map(|it| it.algo).filter(|it| *it != AlgoId::NONE);
             let own_loan = loan.take_if(|loan| loan.account == request.account);
             let has_placed_it = |it: &AuditTrail| it.algo.map(|it| it.algo) == algo;
@@ -303,6 +302,8 @@ impl Search {
                 );
                 if let Some(buy_in) = buy_in.filter(|buy_in| buy_in.order == order) {
                     trail.on_buy_in(buy_in, &self.facts);
+                } else if trail.is_sell_out(&self.facts) {
+                    trail.on_sell_out(&self.facts);
                 } else if contract.is_none_or(|it| is_requested && it.source == OrderSource::Client)
                 {
                     trail.checks = checks(command, None, &self.facts);
@@ -414,7 +415,7 @@ impl Search {
         // The cancel of a cancel-replace comes first.
         let (earlier, later) = self.events.split_at(index);
         let released = earlier.iter().rev().find_map(of_asset);
-        let before = locked.assets.iter().find(|(of, _)| *of == asset)?.1;
+        let before = locked.iter().find(|(of, _)| *of == asset)?.1;
         let mut until_trade = later.iter().take_while(|it| !matches!(it, Event::Trade(_)));
         let held = until_trade.find_map(of_asset)? - released.unwrap_or(before);
         (held > Amount::ZERO).then(|| (held, self.facts.asset(asset)))

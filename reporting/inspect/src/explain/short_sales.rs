@@ -1,7 +1,7 @@
 //! The steps of an audit trail that concern short sales: loans, buy-ins and margin calls.
 
-use protocol::short_sales::{BuyInCause, BuyInSet, LoanChanged, MarginCalled};
-use protocol::{CloseReason, Event, Side};
+use protocol::short_sales::{BuyInCause, BuyInSet, LoanChanged, MarginCalled, SELL_OUT_PREFIX};
+use protocol::{CloseReason, Command, Event, Side};
 use serde_json::{Value, json};
 
 use super::facts::{VenueFacts, short};
@@ -11,10 +11,10 @@ use super::trail::{AppliedCommand, AuditTrail};
 impl AuditTrail {
     /// Records why the exchange has placed this order.
     pub(super) fn on_buy_in(&mut self, buy_in: &BuyInSet, facts: &VenueFacts) {
-        self.is_buy_in = true;
+        self.is_forced = true;
         let mut words = match buy_in.cause {
             BuyInCause::MarginCall => format!("buy-in: {}", self.margin_call_words(facts)),
-            BuyInCause::Recall => "buy-in: the borrowed shares are recalled".to_owned(),
+            BuyInCause::Recall => format!("buy-in: {}", CloseReason::Recall.text()),
         };
         if !buy_in.short_max.is_zero() {
             words += &format!("; the account may stay short {}", short(buy_in.short_max));
@@ -27,6 +27,18 @@ impl AuditTrail {
             ("maintenanceMargin", call.map_or(Value::Null, |call| text(call.required))),
         ];
         self.add_step(self.entry.at, "buyIn", words, details);
+    }
+
+    /// Whether the exchange has placed it to sell a long position. No event says so, but its name does.
+    pub(super) fn is_sell_out(&self, facts: &VenueFacts) -> bool {
+        self.margin_call(facts).is_some()
+            && self.request.client_order_id.as_str() == format!("{SELL_OUT_PREFIX}{}", self.order)
+    }
+
+    pub(super) fn on_sell_out(&mut self, facts: &VenueFacts) {
+        self.is_forced = true;
+        let words = format!("sell-out: {}", self.margin_call_words(facts));
+        self.add_step(self.entry.at, "sellOut", words, []);
     }
 
     /// Records what the account has borrowed to place this order.
@@ -54,9 +66,14 @@ impl AuditTrail {
         let ends_buy_in = |event: &Event| matches!(event, Event::BuyInEnded(ended) if (ended.account, ended.instrument) == own);
         match reason {
             CloseReason::MarginCall => Some(self.margin_call_words(applied.facts)),
-            CloseReason::Exchange if self.is_buy_in && applied.events.iter().any(ends_buy_in) => {
+            CloseReason::Exchange if self.is_forced && applied.events.iter().any(ends_buy_in) => {
                 Some("the account no longer had to buy in".to_owned())
             }
+            CloseReason::Exchange => match applied.command {
+                Command::SetKillSwitch(_) => Some("a kill switch was engaged".to_owned()),
+                Command::MassCancel(_) => Some("an administrator asked for that".to_owned()),
+                _ => None,
+            },
             _ => None,
         }
     }

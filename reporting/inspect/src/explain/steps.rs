@@ -4,7 +4,7 @@ use protocol::event::*;
 use protocol::*;
 use serde_json::{Value, json};
 
-use super::facts::{VenueFacts, position_words, short};
+use super::facts::{position_words, short};
 use super::timeline::{CommandPosition, Step, fields, text};
 use super::trail::{AppliedCommand, AuditTrail, CommandEffects, OrderPhase};
 
@@ -165,9 +165,10 @@ impl AuditTrail {
                     true => OrderPhase::Waiting,
                     false => OrderPhase::Working,
                 };
+                self.forget_trades("after it was activated");
                 self.quantity = it.quantity;
                 self.price = if it.pegged_price.is_zero() { self.price } else { it.pegged_price };
-                self.start_trailing(applied.facts);
+                self.start_trailing(applied);
                 let words =
                     format!("activated for {}: its list has released it", short(it.quantity));
                 let details = [("quantity", text(it.quantity)), ("price", text(self.price))];
@@ -185,7 +186,7 @@ impl AuditTrail {
             }
             Event::OrderRefused(it) => {
                 self.rejection = Some(it.reason);
-                let words = format!("rejected on activation: {}", it.reason);
+                let words = format!("rejected on activation: {}", it.reason.text());
                 self.add_step(at, "refused", words, [("reason", json!(it.reason.as_str()))]);
             }
             Event::OrderAmended(it) => {
@@ -204,6 +205,11 @@ impl AuditTrail {
                 self.add_step(at, "amended", words, details);
             }
             Event::OrderDetailsChanged(changed) => {
+                if self.phase == OrderPhase::Waiting
+                    && self.request.stop_price != changed.stop_price
+                {
+                    self.forget_trades("after its stop price was changed");
+                }
                 self.request.stop_price = changed.stop_price;
                 self.request.time_in_force = changed.time_in_force;
                 let mut words = format!("changed: time in force {}", changed.time_in_force);
@@ -223,6 +229,10 @@ impl AuditTrail {
                 self.add_step(at, "renamed", words, details);
             }
             Event::OrderReplaced(it) => {
+                if self.phase == OrderPhase::Resting {
+                    self.phase = OrderPhase::Working;
+                    self.forget_trades("after it was replaced");
+                }
                 (self.price, self.quantity) = (it.price, it.quantity);
                 self.last_position = self.position.take();
                 let (before, now) = (short(it.price_before), short(it.price));
@@ -277,7 +287,7 @@ impl AuditTrail {
         if it.is_pending {
             words += ", waits until its working order is filled";
         } else {
-            self.start_trailing(applied.facts);
+            self.start_trailing(applied);
         }
         if let Some(extreme) = self.extreme {
             words += &format!(", follows the price from {} on", short(extreme));
@@ -291,16 +301,21 @@ impl AuditTrail {
     }
 
     /// A trailing stop without a stop price starts from the last trade.
-    fn start_trailing(&mut self, facts: &VenueFacts) {
+    fn start_trailing(&mut self, applied: &AppliedCommand<'_>) {
         if self.terms.trailing_delta != 0 && self.request.stop_price.is_zero() {
-            let instrument = facts.instrument(self.request.instrument);
-            self.extreme = instrument.and_then(|instrument| instrument.last_price());
+            let book = applied.engine.order_book(self.request.instrument);
+            self.extreme = self.last_price.or_else(|| book?.last_trade_price());
         }
     }
 
     fn on_triggered(&mut self, at: CommandPosition) {
         self.phase = OrderPhase::Working;
         let is_stop = self.request.kind.is_contingent();
+        self.forget_trades(if is_stop {
+            "after it was triggered"
+        } else {
+            "in the closing auction"
+        });
         let mut words = if is_stop { "triggered" } else { "joined the closing auction" }.to_owned();
         let (mut trade, mut price) = (Value::Null, Value::Null);
         if let Some((by, reached)) = self.triggered_by {
@@ -316,12 +331,13 @@ impl AuditTrail {
     }
 
     fn on_closed(&mut self, it: &OrderClosed, at: CommandPosition) {
+        self.last_open_phase = self.phase;
         self.phase = OrderPhase::Closed(it.status, it.reason);
         self.executed = it.cumulative_quantity;
         self.executed_quote = it.cumulative_quote;
         self.prevented = it.prevented_quantity;
         let status = it.status.as_str().to_ascii_lowercase().replace('_', " ");
-        let mut words = format!("{status}: {}", it.reason);
+        let mut words = format!("{status}: {}", it.reason.text());
         if !it.cancel_client_order_id.is_empty() {
             words += &format!(", by the cancel {}", it.cancel_client_order_id);
         }
@@ -346,6 +362,7 @@ impl AuditTrail {
                 (OrderId::NONE, "its list is done: no order of it is open".to_owned())
             }
             Event::OrderFilled(it) if is_other(&it.order) && it.status == OrderStatus::Filled => {
+                self.is_working_order_filled = true;
                 (it.order, format!("#{} of its list was filled", it.order))
             }
             Event::OrderTriggered(it) if is_other(&it.order) => {
@@ -355,19 +372,14 @@ impl AuditTrail {
                 (it.order, format!("#{} of its list was activated", it.order))
             }
             Event::OrderClosed(it) if is_other(&it.order) => {
-                (it.order, format!("#{} of its list was closed: {}", it.order, it.reason))
+                (it.order, format!("#{} of its list was closed: {}", it.order, it.reason.text()))
             }
             _ => return,
         };
         self.add_step(applied.at, "list", words, [("order", json!(other.0))]);
     }
 
-    pub(super) fn on_phase(
-        &mut self,
-        event: &Event,
-        applied: &AppliedCommand<'_>,
-        effects: &mut CommandEffects,
-    ) {
+    pub(super) fn on_phase(&mut self, event: &Event, applied: &AppliedCommand<'_>) {
         let (at, own) = (applied.at, self.request.instrument);
         match event {
             Event::InstrumentStatusSet(it) if it.instrument == own => {
@@ -383,44 +395,8 @@ impl AuditTrail {
                 let details = [("price", text(it.price)), ("reference", text(it.reference))];
                 self.add_step(at, "interrupted", words, details);
             }
-            Event::IndicativeChanged(it) if it.instrument == own => self.indication = Some(*it),
-            Event::AuctionUncrossed(it) if it.instrument == own => {
-                effects.uncross = Some((*it, self.fills));
-                effects.is_touched = true;
-            }
             _ => {}
         }
-    }
-
-    /// Records at the end of an auction whether the order was executed, and if not, why.
-    pub(super) fn on_uncross(&mut self, applied: &AppliedCommand<'_>, effects: &CommandEffects) {
-        let Some((uncross, fills_before)) = effects.uncross else { return };
-        let (side, price) = (self.request.side, self.price);
-        let is_worse = !price.is_zero()
-            && match side {
-                Side::Buy => price < uncross.price,
-                Side::Sell => price > uncross.price,
-            };
-        let result = match self.fills - fills_before {
-            0 if uncross.price.is_zero() => "nothing crossed".to_owned(),
-            0 if is_worse => format!("its limit {} is worse", short(price)),
-            0 => "at that price its side had more than the other, and others went first".to_owned(),
-            fills => format!("it took part with {fills} trades"),
-        };
-        let mut words = match uncross.price.is_zero() {
-            true => "the auction ended without a price: ".to_owned(),
-            false => {
-                let (price, quantity) = (short(uncross.price), short(uncross.quantity));
-                format!("the auction ended at {price} for {quantity}: ")
-            }
-        };
-        words += &result;
-        let details =
-            fields([("price", text(uncross.price)), ("quantity", text(uncross.quantity))]);
-        let step =
-            Step { at: applied.at, what: "uncross", text: words, fields: details, ahead: None };
-        self.steps.push(step);
-        self.indication = None;
     }
 
     /// Records a rejected command that referred to the order.
@@ -439,7 +415,7 @@ impl AuditTrail {
             return;
         }
         let kind = Command::kind_name(applied.command.kind()).unwrap_or("command");
-        let words = format!("{kind} was rejected: {reason}");
+        let words = format!("{kind} was rejected: {}", reason.text());
         let details = [("command", json!(kind)), ("reason", json!(reason.as_str()))];
         self.add_step(applied.at, "commandRefused", words, details);
     }
@@ -448,7 +424,7 @@ impl AuditTrail {
     pub(super) fn cancel_failed(&mut self, rejected: Option<CommandRefused>, at: CommandPosition) {
         let Some(rejected) = rejected.filter(|it| it.part == CommandPart::Cancel) else { return };
         self.checks.passed.retain(|check| *check != super::checks::CANCEL_NAME);
-        let words = format!("the cancel before it was rejected: {}", rejected.reason);
+        let words = format!("the cancel before it was rejected: {}", rejected.reason.text());
         self.add_step(at, "cancelRefused", words, [("reason", json!(rejected.reason.as_str()))]);
     }
 }

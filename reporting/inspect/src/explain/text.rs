@@ -3,14 +3,14 @@
 use std::io::Write;
 
 use anyhow::Result;
+use cli_support::text::count;
 use protocol::futures::{AlgoStatus, OrderSource};
-use protocol::{AlgoId, CommandPart};
+use protocol::{AlgoId, CommandPart, Side};
 use serde_json::Value;
 
 use super::facts::short;
 use super::faults;
 use super::query::Explanation;
-use super::queue::count;
 use super::timeline::Step;
 use super::trail::{AuditTrail, OrderPhase};
 use crate::point_in_time::utc;
@@ -60,7 +60,10 @@ fn write_entry(trail: &AuditTrail, out: &mut dyn Write) -> Result<()> {
     let (sequence, time) = (entry.at.sequence, utc(entry.at.stamp));
     let source = trail.contract.filter(|it| it.source != OrderSource::Client);
     match source.map(|it| it.algo) {
-        None if trail.is_buy_in => {
+        None if trail.is_forced && trail.request.side == Side::Sell => {
+            writeln!(out, "  placed    by the exchange, to sell out a long position")?
+        }
+        None if trail.is_forced => {
             writeln!(out, "  placed    by the exchange, to buy in a short position")?
         }
         None => {}
@@ -69,7 +72,7 @@ fn write_entry(trail: &AuditTrail, out: &mut dyn Write) -> Result<()> {
         }
         Some(algo) => writeln!(out, "  placed    by algo order #{algo}")?,
     }
-    let asked = if source.is_some() || trail.is_buy_in { "during" } else { "asked" };
+    let asked = if source.is_some() || trail.is_forced { "during" } else { "asked" };
     writeln!(out, "  {asked:<10}command {sequence}, {time}, {}", entry.command)?;
     if !entry.words.is_empty() && entry.words != trail.headline {
         writeln!(out, "{INDENT}{}", entry.words)?;
@@ -82,13 +85,13 @@ fn write_entry(trail: &AuditTrail, out: &mut dyn Write) -> Result<()> {
         write_wrapped("  passed    ", &trail.checks.passed, out)?;
     }
     if let Some(failed) = &trail.checks.failed {
-        let check = failed.check.filter(|check| *check != failed.reason.as_str());
+        let check = failed.check.filter(|check| !failed.text.ends_with(&format!("({check})")));
         let check = check.map_or(String::new(), |check| format!("{check}: "));
         let part = match failed.part {
             CommandPart::Whole => String::new(),
             part => format!(" (the {part} of the command)"),
         };
-        writeln!(out, "  failed    {check}{}{part}", failed.reason)?;
+        writeln!(out, "  failed    {check}{}{part}", failed.text)?;
         for (name, value) in &failed.values {
             writeln!(out, "{INDENT}{name} {value}")?;
         }
@@ -170,13 +173,11 @@ fn write_end(trail: &AuditTrail, out: &mut dyn Write) -> Result<()> {
         OrderPhase::Algo(status) => status.as_str().to_ascii_lowercase(),
         OrderPhase::Working => "open: does not rest in the book".to_owned(),
         OrderPhase::Resting => match &trail.position {
-            Some(position) => format!("open: rests, {} of {}", position.number(), position.of),
+            Some(position) => format!("open: rests, {}", position.place()),
             None => "open".to_owned(),
         },
         OrderPhase::Filled => "filled".to_owned(),
-        OrderPhase::Closed(status, reason) => {
-            format!("{}: {reason}", status.as_str().to_ascii_lowercase().replace('_', " "))
-        }
+        OrderPhase::Closed(status, _) => status.as_str().to_ascii_lowercase().replace('_', " "),
     };
     let totals = if trail.algo.is_some() { String::new() } else { totals(trail) };
     writeln!(out, "  {state}{totals}")?;

@@ -1,11 +1,12 @@
 //! Order tracking: a fold that updates an order's audit trail from the events of each command and the
 //! engine's state after it.
 
-use engine::{Engine, Level};
+use engine::Engine;
 use protocol::event::*;
 use protocol::futures::PositionCause;
 use protocol::*;
 
+use super::book::{better_levels, within_limit};
 use super::facts::{VenueFacts, subject};
 use super::queue::QueuePosition;
 use super::trail::{AppliedCommand, AuditTrail, BookContext, CommandEffects, OrderPhase};
@@ -21,22 +22,43 @@ impl AuditTrail {
         }
         let is_entry = self.entry.at.sequence == applied.at.sequence;
         let mut effects = CommandEffects { began: !is_entry, ..CommandEffects::default() };
-        for event in applied.events {
+        self.is_in_synthetic_book |=
+            applied.facts.synthetic_book(self.request.instrument).is_some();
+        let mut later = applied.events;
+        while self.is_open()
+            && let Some((event, rest)) = later.split_first()
+        {
+            later = rest;
             effects.began |= self.is_own_entry(event);
-            if effects.began && self.is_open() {
-                self.on_event(event, applied, &mut effects);
+            if effects.began {
+                self.on_event(event, later, applied, &mut effects);
             }
         }
         self.on_insurance(applied);
         self.on_rejection(applied);
-        if self.is_open() && (effects.is_touched || is_entry) {
-            self.update_position(applied, &effects);
-        }
-        self.on_uncross(applied, &effects);
         if !self.is_open() {
             self.last_position = self.position.take().or(self.last_position.take());
             self.update_book_context(applied.engine, applied.facts);
+            self.book_context.is_as_at_close = self.is_book_as_at_close(later, applied);
+        } else if effects.is_touched || is_entry {
+            self.update_position(applied, &effects);
         }
+    }
+
+    /// Whether the book after a command is the one that the order met. `later` are the events after its close.
+    fn is_book_as_at_close(&self, later: &[Event], applied: &AppliedCommand<'_>) -> bool {
+        let instrument = self.request.instrument;
+        let changes_book = |event: &Event| match event {
+            Event::Trade(trade) => trade.instrument == instrument,
+            Event::BookChanged(change) => {
+                change.instrument == instrument && change.side != self.request.side
+            }
+            // In other commands it only publishes what the order has taken.
+            Event::SyntheticBookSet(_) => matches!(applied.command, Command::PlayTrades(_)),
+            _ => false,
+        };
+        let changes_phase = |event: &Event| matches!(event, Event::InstrumentStatusSet(set) if set.instrument == instrument);
+        !later.iter().any(changes_book) && !applied.events.iter().any(changes_phase)
     }
 
     fn is_own_entry(&self, event: &Event) -> bool {
@@ -51,6 +73,7 @@ impl AuditTrail {
     fn on_event(
         &mut self,
         event: &Event,
+        later: &[Event],
         applied: &AppliedCommand<'_>,
         effects: &mut CommandEffects,
     ) {
@@ -60,7 +83,15 @@ impl AuditTrail {
                 effects.trade = Some(*it);
             }
             Event::SourceTraded(it) if it.instrument == self.request.instrument => {
-                it.each().for_each(|(_, trade)| self.on_trade(&trade));
+                for (_, trade) in it.each() {
+                    self.on_trade(&trade);
+                    self.source_traded.observe(
+                        trade.price,
+                        trade.quantity,
+                        self.price,
+                        self.request.side,
+                    );
+                }
             }
             Event::OrderFilled(it) if it.order == self.order => self.on_fill(it, applied, effects),
             Event::MatchPrevented(it)
@@ -80,10 +111,13 @@ impl AuditTrail {
                 let own = (self.request.instrument, self.request.side, self.price);
                 effects.is_touched |= position == own;
             }
-            Event::InstrumentStatusSet(_)
-            | Event::TradingInterrupted(_)
-            | Event::IndicativeChanged(_)
-            | Event::AuctionUncrossed(_) => self.on_phase(event, applied, effects),
+            Event::InstrumentStatusSet(_) | Event::TradingInterrupted(_) => {
+                self.on_phase(event, applied)
+            }
+            Event::AuctionUncrossed(uncross) if uncross.instrument == self.request.instrument => {
+                effects.is_touched = true;
+                self.on_uncross(uncross, later, applied.at);
+            }
             _ if subject(event) == Some(self.order) => {
                 effects.is_touched = true;
                 self.on_own_event(event, applied);
@@ -94,7 +128,8 @@ impl AuditTrail {
             effects.causes.observe(event, position);
         }
         // While an auction collects orders, no book event reports changes of the queue.
-        let is_collecting = applied.facts.is_collecting(self.request.instrument);
+        let book = applied.engine.order_book(self.request.instrument);
+        let is_collecting = book.is_some_and(|book| book.is_collecting());
         effects.is_touched |= is_collecting && subject(event).is_some();
     }
 
@@ -111,6 +146,7 @@ impl AuditTrail {
         {
             self.triggered_by = Some((trade.trade, price));
         }
+        self.last_price = Some(price);
         self.follow(price);
     }
 
@@ -138,18 +174,16 @@ impl AuditTrail {
 
     /// Updates the order's queue position.
     fn update_position(&mut self, applied: &AppliedCommand<'_>, effects: &CommandEffects) {
-        let Some(book) = applied.engine.order_book(self.request.instrument) else { return };
-        let side = self.request.side;
-        let found = QueuePosition::find(&book, self.order, side, self.price, applied.facts);
+        let found = self.find_position(applied.engine, applied.facts);
         match (found, self.position.take()) {
             (Some(now), Some(before)) => {
                 let mut position = before;
                 if position.ahead != now.ahead {
                     let mut causes = effects.causes.clone();
-                    let step = position.moved(now.ahead, &mut causes, applied.at);
+                    let step = position.moved(now.ahead.clone(), &mut causes, applied.at);
                     self.push(step);
                 }
-                self.position = Some(QueuePosition { of: now.of, better: now.better, ..position });
+                self.position = Some(now);
             }
             (Some(now), None) => {
                 self.phase = OrderPhase::Resting;
@@ -166,43 +200,31 @@ impl AuditTrail {
         }
     }
 
+    fn find_position(&self, engine: &Engine, facts: &VenueFacts) -> Option<QueuePosition> {
+        let book = engine.order_book(self.request.instrument)?;
+        let synthetic = facts.synthetic_book(self.request.instrument);
+        QueuePosition::find(&book, self.order, self.request.side, self.price, synthetic, facts)
+    }
+
     /// Updates the position a last time, because the better levels may have changed since the order was touched.
     pub(super) fn finish(&mut self, engine: &Engine, facts: &VenueFacts) {
-        let (side, price) = (self.request.side, self.price);
-        if let (Some(_), Some(book)) = (&self.position, engine.order_book(self.request.instrument))
-        {
-            self.position = QueuePosition::find(&book, self.order, side, price, facts);
-        }
+        self.position = self.find_position(engine, facts);
         self.update_book_context(engine, facts);
     }
 
     /// Records the quantity that it could have taken from the other side, and other reasons for not filling.
     fn update_book_context(&mut self, engine: &Engine, facts: &VenueFacts) {
-        let (side, instrument) = (self.request.side, self.request.instrument);
+        let side = self.request.side;
+        let instrument = self.request.instrument;
         let Some(book) = engine.order_book(instrument) else { return };
-        let crosses = |price: Price| match (self.price, side) {
-            (Price::ZERO, _) => true,
-            (limit, Side::Buy) => price <= limit,
-            (limit, Side::Sell) => price >= limit,
+        self.book_context = BookContext {
+            opposite: book.public_levels(side.opposite()).next(),
+            within: within_limit(&book, side, self.price),
+            better: better_levels(&book, side, self.price),
+            status: facts.definition(instrument).map(|definition| definition.status),
+            is_collecting: book.is_collecting(),
+            free: engine.balance(self.request.account, facts.paying(instrument, side)).0,
+            is_as_at_close: false,
         };
-        let mut around = BookContext::default();
-        for level in book.levels(side.opposite()) {
-            around.opposite = around.opposite.or(Some(level));
-            if !crosses(level.price) {
-                break;
-            }
-            around.within += level.quantity;
-        }
-        let own = book.levels(side).take_while(|level| level.price != self.price);
-        let is_better = |level: &Level| match side {
-            Side::Buy => level.price > self.price,
-            Side::Sell => level.price < self.price,
-        };
-        for level in own.take_while(is_better) {
-            around.better = (around.better.0 + 1, around.better.1 + level.quantity);
-        }
-        around.status = facts.definition(instrument).map(|definition| definition.status);
-        around.free = engine.balance(self.request.account, facts.paying(instrument, side)).0;
-        self.book_context = around;
     }
 }

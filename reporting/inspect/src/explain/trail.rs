@@ -51,7 +51,7 @@ pub(super) enum OrderPhase {
     Algo(AlgoStatus),
 }
 
-/// The instrument's trades while the order was open, without the order's own.
+/// The range and the quantities of an instrument's trades, without the order's own.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct TradeStats {
     pub(super) trades: u64,
@@ -70,7 +70,7 @@ pub(super) struct List {
     pub(super) others: Vec<OrderId>,
 }
 
-/// The book when the order was closed, or now if it is open.
+/// The public book after the command that closed the order, or now if it is open.
 #[derive(Debug, Clone, Default)]
 pub(super) struct BookContext {
     /// Best level of the other side.
@@ -80,7 +80,10 @@ pub(super) struct BookContext {
     /// The better levels of its own side: their number and visible quantity.
     pub(super) better: (usize, Amount),
     pub(super) status: Option<InstrumentStatus>,
+    pub(super) is_collecting: bool,
     pub(super) free: Amount,
+    /// The command that closed the order did nothing else to the instrument that could explain the book.
+    pub(super) is_as_at_close: bool,
 }
 
 /// **Invariants:** `steps` are in log order. There are at most `STEPS_MAX`, plus those that close the order.
@@ -97,13 +100,18 @@ pub(super) struct AuditTrail {
     pub(super) contract: Option<ContractTerms>,
     /// Present for an algo order. `request` is then the order that it would place.
     pub(super) algo: Option<AlgoAccepted>,
-    pub(super) is_buy_in: bool,
+    /// The exchange has placed it: a buy-in or a sell-out.
+    pub(super) is_forced: bool,
     pub(super) headline: String,
     pub(super) checks: Checks,
     /// The amount and asset of its initial hold.
     pub(super) hold: Option<(Amount, String)>,
     pub(super) list: Option<List>,
     pub(super) phase: OrderPhase,
+    /// The phase in which it was closed.
+    pub(super) last_open_phase: OrderPhase,
+    /// Set for a pending order of a list.
+    pub(super) is_working_order_filled: bool,
     /// Its limit price or pegged price; 0 for a market order.
     pub(super) price: Price,
     pub(super) quantity: Quantity,
@@ -121,13 +129,20 @@ pub(super) struct AuditTrail {
     pub(super) position: Option<QueuePosition>,
     /// Its last queue position, once it has left the queue.
     pub(super) last_position: Option<QueuePosition>,
+    /// The trades since it began to wait or to rest at its current price, and the words for that period.
     pub(super) traded: TradeStats,
+    pub(super) traded_period: &'static str,
+    /// Those of them that the source of a synthetic book has made.
+    pub(super) source_traded: TradeStats,
+    /// It stays set when the source pauses or ends, which removes the synthetic levels.
+    pub(super) is_in_synthetic_book: bool,
+    /// The price of the last trade since it was placed.
+    pub(super) last_price: Option<Price>,
     pub(super) book_context: BookContext,
     /// The reason if it was rejected when it was to start working.
     pub(super) rejection: Option<RejectReason>,
     /// Why it has expired, if more is known than its reason.
     pub(super) expiry_cause: Option<String>,
-    pub(super) indication: Option<IndicativeChanged>,
     pub(super) steps: Vec<Step>,
     pub(super) steps_left_out: u64,
     pub(super) why: Vec<String>,
@@ -153,12 +168,14 @@ impl AuditTrail {
             terms: *terms,
             contract: None,
             algo: None,
-            is_buy_in: false,
+            is_forced: false,
             headline: String::new(),
             checks: Checks::default(),
             hold: None,
             list: None,
             phase,
+            last_open_phase: phase,
+            is_working_order_filled: false,
             price: request.price,
             quantity: request.quantity,
             executed: Quantity::ZERO,
@@ -172,10 +189,13 @@ impl AuditTrail {
             position: None,
             last_position: None,
             traded: TradeStats::default(),
+            traded_period: "while it was open",
+            source_traded: TradeStats::default(),
+            is_in_synthetic_book: false,
+            last_price: None,
             book_context: BookContext::default(),
             rejection: None,
             expiry_cause: None,
-            indication: None,
             steps: Vec::new(),
             steps_left_out: 0,
             why: Vec::new(),
@@ -191,6 +211,13 @@ impl AuditTrail {
                 | OrderPhase::Resting
                 | OrderPhase::Algo(AlgoStatus::New | AlgoStatus::Triggered)
         )
+    }
+
+    /// Starts a new period of `traded`, because the earlier trades could not have filled or triggered the order.
+    pub(super) fn forget_trades(&mut self, period: &'static str) {
+        self.traded = TradeStats::default();
+        self.source_traded = TradeStats::default();
+        self.traded_period = period;
     }
 
     /// What may still be executed of the base quantity.
@@ -221,11 +248,18 @@ pub(super) struct CommandEffects {
     pub(super) causes: Causes,
     /// The order or its level changed.
     pub(super) is_touched: bool,
-    /// An uncross, and the order's fills before it.
-    pub(super) uncross: Option<(AuctionUncrossed, u64)>,
 }
 
 impl TradeStats {
+    /// The price that came nearest to filling a resting order of this side.
+    pub(super) fn nearest(&self, side: Side) -> Option<Price> {
+        match side {
+            _ if self.trades == 0 => None,
+            Side::Buy => Some(self.lowest),
+            Side::Sell => Some(self.highest),
+        }
+    }
+
     pub(super) fn observe(&mut self, price: Price, quantity: Quantity, own: Price, side: Side) {
         self.lowest = if self.trades == 0 { price } else { self.lowest.min(price) };
         self.highest = self.highest.max(price);

@@ -6,6 +6,7 @@ use protocol::futures::{ALGO_ORDERS_MAX, MarginLacked};
 use protocol::instrument::LotSize;
 use protocol::*;
 
+use super::book::within_limit;
 use super::checks::RequestedOrder;
 use super::facts::{VenueFacts, short};
 use crate::point_in_time::utc;
@@ -64,6 +65,7 @@ impl RejectionContext<'_> {
             }
             RejectReason::NoPegPrice => self.peg(it),
             RejectReason::WouldMatchImmediately => self.best_opposite(it),
+            RejectReason::WouldNotFill => self.available(it),
             RejectReason::WouldTriggerImmediately => {
                 let mut values = vec![("stop price", short(it.stop_price))];
                 values.extend(self.last(it));
@@ -284,7 +286,7 @@ impl RejectionContext<'_> {
 
     fn counts(&self, it: &OrderRequest, reason: RejectReason) -> Values {
         let filters = self.facts.definition(it.instrument).map(|definition| definition.filters);
-        let filters = filters.unwrap_or(Filters::NONE);
+        let filters = filters.unwrap_or_default();
         let limits = &self.facts.limits;
         let bound = match reason {
             RejectReason::MaxNumOrders => filters.max_num_orders,
@@ -347,6 +349,16 @@ impl RejectionContext<'_> {
             Side::Sell => "best bid",
         };
         values.extend(best.map(|level| (name, short(level.price))));
+        values
+    }
+
+    fn available(&self, order: &OrderRequest) -> Values {
+        let mut values = self.best_opposite(order);
+        values.push(("quantity", short(order.quantity)));
+        // An order that takes its price from the book has none in its request.
+        let book = self.engine.order_book(order.instrument).filter(|_| !order.price.is_zero());
+        let within = book.map(|book| within_limit(&book, order.side, order.price));
+        values.extend(within.map(|within| ("available", short(within))));
         values
     }
 

@@ -3,6 +3,7 @@
 
 mod batches;
 mod marks;
+mod story_printer;
 
 use std::io::Write;
 use std::panic::resume_unwind;
@@ -11,19 +12,20 @@ use std::sync::mpsc::sync_channel;
 use std::thread;
 
 use anyhow::Result;
+use engine::Engine;
 use engine::lookahead::{Lookahead, prefetch_item};
-use engine::{Engine, RULES_VERSION, RULES_VERSION_OLDEST};
-use protocol::{Event, Sequenced};
+use protocol::Sequenced;
 use store::segment::LogKind;
 
 use cli_support::progress::Progress;
 use node::EventsHash;
 use node::offline::{Folder, ReplayStart};
 pub use story::Outcome;
-use story::{SlotTracker, Story, StoryRecorder};
+use story::Story;
 
 use batches::Batches;
 use marks::{MARKS_AHEAD_MAX, Mark, Marks};
+use story_printer::StoryPrinter;
 
 /// Another core has written the commands, so each is prefetched this many commands before it is applied, and
 /// before [`Lookahead`] reads it.
@@ -33,7 +35,7 @@ const PREFETCH_DISTANCE: usize = 48;
 enum Printer {
     /// Short numbered lines for people to read.
     Lines(Story),
-    Story(StoryRecorder, SlotTracker),
+    Story(Box<StoryPrinter>),
 }
 
 impl Printer {
@@ -45,36 +47,28 @@ impl Printer {
         hash: &mut EventsHash,
         out: &mut dyn Write,
     ) -> Result<()> {
-        out.write_all(self.format_command(input).as_bytes())?;
-        let events = hash.apply_and_decode(engine, input);
-        for event in &events {
-            out.write_all(self.format_event(event).as_bytes())?;
-        }
-        Ok(())
-    }
-
-    /// Formats a command.
-    fn format_command(&mut self, input: &Sequenced<'_>) -> String {
         match self {
             Printer::Lines(story) => {
-                let line = story.command_line(input.command);
-                format!("{} {}\n", input.sequence, line.trim_end())
+                writeln!(
+                    out,
+                    "{} {}",
+                    input.sequence,
+                    story.command_line(input.command).trim_end()
+                )?;
+                for event in hash.apply_and_decode(engine, input) {
+                    // The events that only delimit a command have no text.
+                    match story.line(&event).trim_end() {
+                        "" => {}
+                        line => writeln!(out, "  {line}")?,
+                    }
+                }
             }
-            Printer::Story(scribe, slots) => {
-                scribe.step_lines(&slots.step(input.stamp, input.command))
+            Printer::Story(story) => {
+                story.print(input, out)?;
+                hash.apply(engine, input);
             }
         }
-    }
-
-    /// Formats an event. The events that only delimit a command produce no text.
-    fn format_event(&mut self, event: &Event) -> String {
-        match self {
-            Printer::Lines(story) => match story.line(event).trim_end() {
-                "" => String::new(),
-                line => format!("  {line}\n"),
-            },
-            Printer::Story(scribe, _) => scribe.event_line(event),
-        }
+        Ok(())
     }
 }
 
@@ -89,7 +83,8 @@ pub fn replay(data: &Path, to: u64, quiet: bool, out: &mut dyn Write) -> Result<
     replay_folder(&folder, begin, to, printer, out)
 }
 
-/// Like [`replay`], but prints a golden story. Running that story produces the same hashes.
+/// Like [`replay`], but prints a golden story with stand-ins for the API keys. It ends with the hashes that running it
+/// gives. The result has those of the log.
 pub fn replay_as_story(data: &Path, to: u64, out: &mut dyn Write) -> Result<Outcome> {
     let folder = Folder::open(data)?;
     let begin = folder.beginning()?;
@@ -97,15 +92,14 @@ pub fn replay_as_story(data: &Path, to: u64, out: &mut dyn Write) -> Result<Outc
         begin.facts.sequence == 0,
         "a story needs the complete log, and retention has removed the beginning of this one"
     );
-    let slots = SlotTracker::new(RULES_VERSION_OLDEST..=RULES_VERSION);
-    replay_folder(&folder, begin, to, Some(Printer::Story(StoryRecorder::new(), slots)), out)
+    replay_folder(&folder, begin, to, Some(Printer::Story(Box::new(StoryPrinter::new()))), out)
 }
 
 fn replay_folder(
     folder: &Folder,
     begin: ReplayStart,
     to: u64,
-    printer: Option<Printer>,
+    mut printer: Option<Printer>,
     out: &mut dyn Write,
 ) -> Result<Outcome> {
     if printer.is_some() {
@@ -122,13 +116,16 @@ fn replay_folder(
             scope.spawn(|| batches::read(folder, facts.commands_position, to_batches)),
         ];
         let marks = Marks::new(marks.into_iter().flatten());
-        let replayed = replay_commands(begin, (batches, room), marks, to, printer, out);
+        let replayed = replay_commands(begin, (batches, room), marks, to, printer.as_mut(), out);
         for reader in readers {
             reader.join().unwrap_or_else(|panic| resume_unwind(panic))?;
         }
         replayed
     })?;
-    writeln!(out, "{outcome}")?;
+    match &mut printer {
+        Some(Printer::Story(story)) => writeln!(out, "{}", story.outcome())?,
+        _ => writeln!(out, "{outcome}")?,
+    }
     writeln!(out, "equal to the event log at {compared} of its frames")?;
     Ok(outcome)
 }
@@ -140,7 +137,7 @@ fn replay_commands(
     (batches, room): (Batches, u64),
     mut marks: Marks<impl Iterator<Item = Mark>>,
     to: u64,
-    mut printer: Option<Printer>,
+    mut printer: Option<&mut Printer>,
     out: &mut dyn Write,
 ) -> Result<(Outcome, u64)> {
     let mut hash = EventsHash::after(facts.events_hash);

@@ -152,7 +152,7 @@ impl Demo {
         if state["engine"]["isShared"] == true {
             return Err("another exchange polls on the same core: stop it".into());
         }
-        let durability = if self.mode == Mode::InMemory { "memory" } else { "async" };
+        let durability = if self.mode == Mode::InMemory { "memory" } else { "sync" };
         let has_own_core = self.mode != Mode::Default;
         // Older releases do not say whether they poll.
         let is_polling = state["isPolling"].as_bool().unwrap_or(has_own_core);

@@ -18,8 +18,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, ValueEnum};
-use load::fix_client::FixKey;
-use load::{Batches, FixOptions, LoadOptions, LoadReport};
+use load::{Batches, LoadOptions, LoadReport};
 use protocol::text::grouped;
 use serde_json::json;
 
@@ -28,7 +27,7 @@ use self::rest::RestConnections;
 use self::stages::{STAGES, by_stage};
 use self::stepped_server::SteppedServer;
 use crate::Result;
-use crate::peak::{MIX_PERCENT, TOLERANCE_POINTS, fix_address, fix_options};
+use crate::peak::{MIX_PERCENT, TOLERANCE_POINTS, fix_options, standard_fix_options};
 use crate::server::{check_logged, pairs};
 
 const ACCOUNTS: usize = 8;
@@ -227,8 +226,7 @@ impl Client {
                         } else {
                             fix::Version::Fix42
                         };
-                        let keys = credentials.iter().cloned().map(FixKey::Hmac).collect();
-                        Some(FixOptions { address: fix_address(server)?, version, keys })
+                        Some(standard_fix_options(server, version, &credentials)?)
                     }
                 };
                 let options = LoadOptions {

@@ -43,7 +43,7 @@ pub fn run(arguments: &Arguments, print: &mut dyn FnMut(&str)) -> Result<()> {
     let instruments = format!("{INSTRUMENT}symbols = {names:?}\n");
     let command = outcry(arguments.program.as_deref())?;
     let server =
-        Server::with_instruments(command, &instruments, "async", &["fix.order_entry=127.0.0.1:0"])?;
+        Server::with_instruments(command, &instruments, "sync", &["fix.order_entry=127.0.0.1:0"])?;
     let (keys, symbols) = server.accounts(1)?;
     let log_on = |protocol, key| Trader::log_on(&server, protocol, key, symbols[0].clone());
     let mut broker = log_on(Protocol::StandardFix, FixKey::Hmac(keys[0].clone()))?;

@@ -246,11 +246,11 @@ pub fn recording(data: &[u8]) {
 fn read_in_pieces(data: &[u8], piece: usize) -> Result<Vec<String>, String> {
     let data: Arc<[u8]> = data.into();
     let reader: Box<dyn Reader + Send> = Box::new(Pieces { data, at: 0, piece });
-    let text = |error: recordings::messages::Error| error.to_string();
-    let mut recordings = Recordings::from_readers([("fuzz", reader)], None).map_err(text)?;
+    let mut recordings =
+        Recordings::from_readers([("fuzz", reader)], None).map_err(|error| error.to_string())?;
     let mut player = Player::new(SessionOptions::replay());
     let (mut out, mut lines) = (CollectingSink::default(), Vec::new());
-    while let Some(recorded) = recordings.read_next().map_err(text)? {
+    while let Some(recorded) = recordings.read_next().map_err(|error| error.to_string())? {
         lines.push(format!("{recorded:?}"));
         player.play(&recorded, recordings.connections(), &mut out);
         note((recorded.connection, out.changes.len().min(9)));

@@ -228,7 +228,7 @@ fn damaged(choices: &mut Choices<'_>, folder: &Path, checksums: Checksums) -> Si
 fn forge(path: &Path, content: &mut [u8]) {
     let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
     if name == "durable" {
-        content.chunks_exact_mut(FACTS_LENGTH).for_each(|slot| {
+        content.as_chunks_mut::<FACTS_LENGTH>().0.iter_mut().for_each(|slot| {
             seal(slot);
         });
     } else if name.starts_with("snapshot") {

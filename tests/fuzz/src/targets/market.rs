@@ -103,7 +103,8 @@ fn run_queries(market: &Market, now: Stamp) {
 /// The trades must be oldest first, within the limits, and have unique ids.
 fn check_trades(trades: &Trades) {
     let rows: Vec<_> = trades.recent(usize::MAX).map(|row| (row.id, row.stamp)).collect();
-    let aggregates = trades.recent_aggregates(usize::MAX).map(|row| (row.id, row.stamp));
+    let aggregates =
+        trades.aggregates_between(None, None, usize::MAX).map(|row| (row.id, row.stamp));
     let aggregates: Vec<_> = aggregates.collect();
     assert!(rows.is_sorted_by(|a, b| a.0 < b.0 && a.1 <= b.1), "{rows:?}");
     assert!(aggregates.is_sorted_by(|a, b| a.0 < b.0 && a.1 <= b.1), "{aggregates:?}");

@@ -20,7 +20,7 @@ fn corpus() -> Vec<Vec<u8>> {
 
 pub fn peer_handshake(data: &[u8]) {
     let mut choices = Choices::new(data);
-    let policies = [choices.pick(&Encryption::ALL), choices.pick(&Encryption::ALL)];
+    let policies = [choices.pick(&Encryption::ANNOUNCED), choices.pick(&Encryption::ANNOUNCED)];
     let is_same_key = choices.below(2) == 0;
     let linked = shake(policies, is_same_key, &mut choices);
     let is_offered = !policies.contains(&Encryption::Off);
@@ -85,7 +85,7 @@ mod tests {
 
     #[test]
     fn undisturbed_nodes_link() {
-        for policy in Encryption::ALL {
+        for policy in Encryption::ANNOUNCED {
             let linked = shake([policy; 2], true, &mut Choices::new(&[]));
             assert_eq!(linked, [Some(policy != Encryption::Off); 2]);
         }

@@ -35,8 +35,10 @@ fn with_venue<T>(
             while lines.next_line().await.unwrap().is_some_and(|line| !line.is_empty()) {}
             let found = paths.iter().position(|&path| first.split(' ').nth(1) == Some(path));
             let (status, body) = found.map_or((400, "Invalid\x1b symbol."), |at| (200, bodies[at]));
-            let text =
-                format!("HTTP/1.1 {status} X\r\nContent-Length: {}\r\n\r\n{body}", body.len());
+            let text = format!(
+                "HTTP/1.1 {status} X\r\nConnection: close\r\nContent-Length: {}\r\n\r\n{body}",
+                body.len()
+            );
             lines.get_mut().write_all(text.as_bytes()).await.unwrap();
         }
     };
@@ -106,7 +108,7 @@ fn bitget_describes_its_symbols_by_places() {
 #[test]
 fn a_wrong_response_is_an_error_that_names_the_cause() {
     let spot = |bodies: [&str; 2], expected| check("binance", SPOT_PATHS, bodies, expected);
-    check("binance", ["", ""], ["", ""], r"HTTP 400 Invalid\u{1b} symbol.; write the symbol as");
+    check("binance", ["", ""], ["", ""], r"HTTP 400 Invalid\u001b symbol.; write the symbol as");
     spot([&SPOT.replace('X', "Y"), PRICE], "exchangeInfo?symbol=X responds with another symbol, Y");
     spot([SPOT, &PRICE.replace('X', "Y")], "price?symbol=X responds with another symbol, Y");
     spot([r#"{"symbols":[]}"#, PRICE], "has no such symbol");

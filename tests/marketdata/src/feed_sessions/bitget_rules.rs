@@ -147,3 +147,25 @@ fn rejected_trades_are_down_until_they_come() {
     harness.text(format!(r#"{{"action":"snapshot",{argument},"data":[]}}"#));
     assert_eq!(trades(&harness), (FeedState::Synced, String::new()));
 }
+
+#[test]
+fn an_error_reaches_the_symbol_and_the_channel_that_its_text_names() {
+    for (text, book, trades) in [
+        (
+            r#"{"instType":"spot","symbol":"BTCUSDT","topic":"books"}"#,
+            FeedState::Down,
+            FeedState::Down,
+        ),
+        (r#"{"symbol": "BTCUSDT", "topic": "publicTrade"}"#, FeedState::Synced, FeedState::Down),
+        (r#"{"symbol":"NOPEUSDT","topic":"books"}"#, FeedState::Synced, FeedState::Synced),
+        ("instType:SPOT,channel:books,instId:BTCUSDT", FeedState::Down, FeedState::Down),
+    ] {
+        let mut harness = Harness::bitget();
+        harness.text(bitget("snapshot", 0, 10, 0, "1@99/1@101"));
+        let escaped = text.replace('"', "\\\"");
+        harness
+            .text(format!(r#"{{"event":"error","code":30001,"msg":"{escaped} doesn't exist"}}"#));
+        let states = harness.session.channels(harness.now).map(|channel| channel.state);
+        assert_eq!(Vec::from_iter(states), [book, trades], "{text}");
+    }
+}

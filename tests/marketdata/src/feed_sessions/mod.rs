@@ -3,6 +3,7 @@
 mod bitget_rules;
 mod idle;
 mod reserve;
+mod timestamps;
 mod updates;
 
 use feed::adapter::{
@@ -575,6 +576,18 @@ fn trades_that_are_missing_are_counted_by_their_ids() {
     }
     let counts = harness.source().counts();
     assert_eq!((counts.trades, counts.trades_missed, counts.gaps), (4, 2, 0));
+}
+
+#[test]
+fn a_trade_outside_the_book_is_not_missed() {
+    let mut harness = Harness::usdm();
+    for (id, kind) in [(7, "MARKET"), (8, "NA"), (9, "ADL"), (11, "NA"), (12, "MARKET")] {
+        harness.text(format!(
+            r#"{{"e":"trade","E":1,"s":"BTCUSDT","t":{id},"p":"100","q":"1","X":"{kind}","m":true}}"#
+        ));
+    }
+    let counts = harness.source().counts();
+    assert_eq!((counts.trades, counts.trades_missed), (2, 1));
 }
 
 /// A venue's true book, and its history by update id.

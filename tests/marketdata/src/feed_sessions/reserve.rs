@@ -50,10 +50,23 @@ fn readers_always_have_exactly_the_best_levels() {
 #[test]
 fn a_snapshot_has_room_for_the_reserve() {
     for (published, expected) in [(20, 500), (100, 500), (101, 1_000), (1_000, 1_000), (0, 5_000)] {
-        let method = Binance::spot().with_snapshots_for(published, 1).snapshot("BTCUSDT");
-        let SnapshotMethod::Url { levels_max, .. } = method else { panic!("{method:?}") };
-        assert_eq!(levels_max, expected, "{published}");
+        assert_eq!(snapshot_levels(published, 1), expected, "{published}");
     }
+}
+
+#[test]
+fn a_reserve_leaves_the_weight_for_a_reconnect_and_published_levels_need_not() {
+    for (published, books, expected) in
+        [(20, 59, 500), (20, 60, 100), (20, 100, 100), (200, 40, 500), (1_000, 40, 1_000)]
+    {
+        assert_eq!(snapshot_levels(published, books), expected, "{books} of {published}");
+    }
+}
+
+fn snapshot_levels(published: usize, books: usize) -> usize {
+    let method = Binance::spot().with_snapshots_for(published, books).snapshot("BTCUSDT");
+    let SnapshotMethod::Url { levels_max, .. } = method else { panic!("{method:?}") };
+    levels_max
 }
 
 fn price(side: Side, distance: u64) -> u64 {

@@ -36,7 +36,7 @@ fn a_file_is_the_same_however_it_was_saved() {
     let clean = book(&[(2, "false,ask,101,1")]);
     let forms: [Vec<u8>; 7] = [
         zstd::encode_all(clean.as_bytes(), 1).unwrap(),
-        clean.encode_utf16().flat_map(u16::to_le_bytes).collect(),
+        format!("\u{feff}{clean}").encode_utf16().flat_map(u16::to_le_bytes).collect(),
         format!("\u{feff}My \"book\n\n{}", clean.replace('\n', "\r\n,,\r\n")).into(),
         clean.replace(',', " ; ").to_uppercase().into(),
         clean.replace('\n', "\r").into(),
@@ -60,7 +60,7 @@ fn a_bad_row_is_named_after_the_complete_messages_before_it() {
             2,
             "out of order: the clock jumps back from 2024-01-01T00:00:00.002Z",
         ),
-        ((2, "false,\x1b[2J,101,1"), 1, "side `\\u{1b}[2J`: neither bid nor ask"),
+        ((2, "false,\x1b[2J,101,1"), 1, "side `\\u001b[2J`: neither bid nor ask"),
         ((3, "false,ask,101,5,1"), 1, "9 columns in place of 8"),
         ((3, &long), 1, "longer than"),
     ] {

@@ -146,6 +146,11 @@ impl Model {
         let id = self.find(&OrderKey { account, instrument, order, client_order_id })?;
         self.check_flag(instrument, flag::AMEND, RejectReason::AmendNotSupported)?;
         self.check_amend(id, command)?;
+        self.amend_with_pair(id, quantity, command.new_client_order_id);
+        Ok(())
+    }
+
+    pub(super) fn amend_with_pair(&mut self, id: OrderId, quantity: Quantity, name: ClientOrderId) {
         // "Amending either order affects both orders."
         let list = self.lists.get(&self.order(id).list);
         let pair = list.map_or(&[][..], |list| &list.others[..]);
@@ -160,13 +165,12 @@ impl Model {
             // Closing the first order also closes the second.
             if self.orders.contains_key(&before.id) {
                 let client_order_id = match at {
-                    0 => command.new_client_order_id,
+                    0 => name,
                     _ => before.request.client_order_id,
                 };
                 self.amend(&before, client_order_id);
             }
         }
-        Ok(())
     }
 
     /// Emits an order's new quantity and applies its consequences.

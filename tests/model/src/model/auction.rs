@@ -7,15 +7,20 @@ use std::cmp::Reverse;
 impl Model {
     /// Returns the orders that would trade at this price, in priority order.
     fn takers_at(&self, instrument: InstrumentId, side: Side, price: Price) -> Vec<&Order> {
+        let upper = |order: &Order| {
+            let is_unlimited =
+                order.location == OrderLocation::Collected && self.has_stock_auctions(instrument);
+            if is_unlimited { Price::MAX } else { order.upper }
+        };
         let collected = self
             .on_instrument(instrument)
             .filter(|it| it.location == OrderLocation::Collected && it.request.side == side)
-            .filter(|it| side == Side::Sell || it.upper >= price);
+            .filter(|order| side == Side::Sell || (upper(order) >= price && order.funded() > 0));
         let book = self.book(instrument, side).into_iter().filter(|it| it.reaches(price));
         let mut takers: Vec<&Order> = collected.chain(book).collect();
         if side == Side::Buy {
             // A MARKET BUY goes before the bids that are not above its upper price.
-            takers.sort_by_key(|order| Reverse(order.upper.max(order.price())));
+            takers.sort_by_key(|order| Reverse(upper(order).max(order.price())));
         }
         takers
     }
@@ -23,7 +28,7 @@ impl Model {
     /// Returns the demand or the supply at this price.
     fn wanted_at(&self, instrument: InstrumentId, side: Side, price: Price) -> i128 {
         let takers = self.takers_at(instrument, side, price);
-        takers.iter().map(|order| i128::from(order.remaining())).sum()
+        takers.iter().map(|order| i128::from(order.funded())).sum()
     }
 
     /// Returns the result if the auction ended now, by trying every price.
@@ -131,6 +136,7 @@ impl Model {
 
     /// Ends the auction: executes everything that can trade, at one price.
     pub(super) fn uncross(&mut self, id: InstrumentId) {
+        self.limit_market_buys(id);
         let Indication { price, quantity, .. } = self.indication(id);
         let published = Amount(quantity);
         self.emit(AuctionUncrossed { instrument: id, price, quantity: published });
@@ -141,9 +147,10 @@ impl Model {
             let seller = self.takers_at(id, Side::Sell, price)[0].id;
             self.expire_other_of_pair(buyer);
             self.expire_other_of_pair(seller);
-            let remaining = self.order(buyer).remaining().min(self.order(seller).remaining());
+            let remaining = self.order(buyer).funded().min(self.order(seller).remaining());
             let (taker, maker) = (buyer.max(seller), buyer.min(seller));
             let quantity = Quantity(remaining.min(left as u64));
+            self.fund_market_buy(buyer, price, quantity);
             let is_continued = left != published.0;
             let print =
                 Print { wanted_after: Quantity::ZERO, taker, maker, price, quantity, is_continued };
@@ -170,7 +177,12 @@ impl Model {
                 .map(|it| it.id)
                 .collect();
             for id in open {
-                self.expire(id, OrderStatus::Expired, CloseReason::NoLiquidity);
+                let reason = if self.order(id).funded() == 0 {
+                    CloseReason::InsufficientBalance
+                } else {
+                    CloseReason::NoLiquidity
+                };
+                self.expire(id, OrderStatus::Expired, reason);
             }
         }
         self.instrument_mut(id).collecting = false;

@@ -121,6 +121,12 @@ impl Model {
         if side == Side::Sell {
             return Ok(());
         }
+        if self.has_stock_auctions(instrument)
+            && let Some(last) = self.last_price(instrument)
+        {
+            order.upper = last;
+            return Ok(());
+        }
         let filters = &definition.filters;
         let mut uppers = Vec::new();
         let mut add = |base: Option<Price>, multiplier: u64| {

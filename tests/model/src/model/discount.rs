@@ -29,7 +29,7 @@ impl Model {
         rate: u32,
     ) -> Option<(AssetId, i128)> {
         let OrderRequest { account, instrument, side, .. } = order.request;
-        if !self.bnb_burn.contains(&account) || self.charges_in_quote {
+        if !self.bnb_burn.contains(&account) || self.is_charged_in_quote(instrument) {
             return None;
         }
         let bnb = AssetId(self.assets.iter().position(|it| it.as_str() == "BNB")? as u32 + 1);
@@ -44,6 +44,10 @@ impl Model {
         };
         let commission = value.checked_mul(rate.into())? / i128::from(SCALE) * 3 / 4;
         if bnb != if side == Side::Buy { base } else { quote } {
+            let is_uncross = self.instrument(instrument).collecting;
+            if quote == bnb && is_uncross && self.has_stock_auctions(instrument) {
+                return None;
+            }
             let spare = self.balance(account, bnb).free - self.left_for_taker(account, bnb, print);
             if spare <= 0 || spare < commission {
                 return None;

@@ -41,6 +41,34 @@ impl Model {
         if cause != PromotionCause::Switchover {
             id_gap = 1_000_000_000_000 + epoch % 1_000 * 1_000_000_000;
         }
+        self.skip_ids(Promoted {
+            sequence: Sequence(self.sequence),
+            epoch,
+            complete_until,
+            id_gap,
+        });
+        Ok(())
+    }
+
+    pub(super) fn skip_all_ids(&mut self, complete_until: protocol::Stamp) -> CheckResult {
+        if self.rules < 22 {
+            return Err(RejectReason::UnknownRules);
+        }
+        if self.fenced_for.is_some() {
+            return Err(RejectReason::Fenced);
+        }
+        let epoch = self.epochs.last().copied().unwrap_or(0);
+        self.skip_ids(Promoted {
+            sequence: Sequence(self.sequence),
+            epoch,
+            complete_until,
+            id_gap: 1_000_000_000_000 + epoch % 1_000 * 1_000_000_000,
+        });
+        Ok(())
+    }
+
+    fn skip_ids(&mut self, promoted: Promoted) {
+        let Promoted { epoch, id_gap, .. } = promoted;
         self.last_order += id_gap;
         self.last_list += id_gap;
         self.futures.algos_accepted += id_gap;
@@ -53,7 +81,6 @@ impl Model {
         }
         self.epochs.push(epoch);
         self.fenced_for = None;
-        self.emit(Promoted { sequence: Sequence(self.sequence), epoch, complete_until, id_gap });
-        Ok(())
+        self.emit(promoted);
     }
 }

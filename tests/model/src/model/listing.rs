@@ -52,7 +52,7 @@ impl Model {
         } else if instrument.has_history || instrument.last_trade.is_some() {
             set.history = PriceModel::default();
         }
-        instrument.price_model = Some(set).filter(|_| !removes);
+        instrument.price_model = (!removes).then_some(set);
         self.emit(set);
         Ok(())
     }

@@ -97,6 +97,9 @@ impl Model {
         let mut loan = 0;
         if !pair[0].paid {
             loan = self.check_funds(&pair[larger]).map_err(|reason| (larger, reason))?;
+            if self.rules >= 22 {
+                self.check_funds(&pair[1 - larger]).map_err(|reason| (1 - larger, reason))?;
+            }
         }
         for (at, order) in pair.iter().enumerate() {
             self.check_would_trigger(order).map_err(|reason| (at, reason))?;

@@ -424,10 +424,16 @@ impl Model {
     ) -> [Order; 2] {
         let (taker, maker) = (self.order(print.taker).clone(), self.order(print.maker).clone());
         let maker_is_filled = maker.remaining() == 0;
-        let taker_commission = self.commission(&taker, print, is_auction);
-        let maker_commission = self.commission(&maker, print, true);
-        self.emit_fill(&taker, print, trade, is_auction, taker_is_filled, taker_commission);
-        self.emit_fill(&maker, print, trade, true, maker_is_filled, maker_commission);
+        let takes = |order: &Order| {
+            order.request.kind == OrderKind::Market
+                && self.has_stock_auctions(order.request.instrument)
+        };
+        let taker_is_maker = is_auction && !takes(&taker);
+        let maker_is_maker = !takes(&maker);
+        let taker_commission = self.commission(&taker, print, taker_is_maker);
+        let maker_commission = self.commission(&maker, print, maker_is_maker);
+        self.emit_fill(&taker, print, trade, taker_is_maker, taker_is_filled, taker_commission);
+        self.emit_fill(&maker, print, trade, maker_is_maker, maker_is_filled, maker_commission);
 
         let deducted = |it: Commission| if it.is_deducted { it.amount } else { 0 };
         self.settle(&maker, print.price, print.quantity, deducted(maker_commission));

@@ -1,4 +1,4 @@
-//! Loans, margin, borrow fees and buy-ins. (§51 to §55)
+//! Loans, margin, borrow fees and buy-ins. (§51 to §55, §57 and §58)
 
 use super::*;
 use protocol::RejectReason::*;
@@ -82,7 +82,7 @@ impl Model {
             };
             let kept =
                 if recall.quantity.is_zero() { 0 } else { allowed - i128::from(recall.quantity.0) };
-            self.expire_own(account, instrument, &[Side::Sell], CloseReason::Recall);
+            self.withdraw_orders(account, instrument, &[Side::Sell], CloseReason::Recall);
             self.demand_buy_in(account, instrument, kept.max(0), BuyInCause::Recall);
         }
         Ok(())
@@ -93,7 +93,7 @@ impl Model {
         require(self.is_stock(id), NotAStock).map(|()| id)
     }
 
-    fn is_stock(&self, id: InstrumentId) -> bool {
+    pub(super) fn is_stock(&self, id: InstrumentId) -> bool {
         let shares = self.instrument(id).base;
         let mut listings = self.instruments.iter().filter(|listing| listing.base == shares);
         let first =
@@ -103,6 +103,11 @@ impl Model {
 
     fn stocks(&self) -> Vec<&Instrument> {
         self.instruments.iter().filter(|instrument| self.is_stock(instrument.id)).collect()
+    }
+
+    pub(super) fn lot_size(&self, stock: InstrumentId) -> u64 {
+        let filters = &self.instrument(stock).definition.filters;
+        if filters.has(filter::LOT_SIZE) { filters.lot_size.step.0.max(1) } else { 1 }
     }
 
     fn terms(&self, stock: InstrumentId) -> LendingTerms {
@@ -120,7 +125,8 @@ impl Model {
     }
 
     pub(super) fn has_debts(&self, account: AccountId) -> bool {
-        self.short_sales.debts.keys().any(|(debtor, _)| *debtor == account)
+        let mut owed = self.short_sales.debts.keys().chain(&self.short_sales.calls);
+        owed.any(|(debtor, _)| *debtor == account)
     }
 
     pub(super) fn is_anything_lent(&self) -> bool {
@@ -132,12 +138,12 @@ impl Model {
         debts.filter(|(_, owed)| *owed == asset).map(|(account, _)| *account).collect()
     }
 
-    fn net(&self, account: AccountId, asset: AssetId) -> i128 {
+    pub(super) fn net(&self, account: AccountId, asset: AssetId) -> i128 {
         let Balance { free, locked } = self.balance(account, asset);
         free + locked - self.debt(account, asset)
     }
 
-    fn venue_can_lend(&self, asset: AssetId, loan: i128) -> bool {
+    pub(super) fn venue_can_lend(&self, asset: AssetId, loan: i128) -> bool {
         self.balance(AccountId::VENUE, asset).free - loan >= self.venue_floor(asset)
     }
 
@@ -164,8 +170,9 @@ impl Model {
         let position = self.net(account, self.instrument(instrument).base);
         let closable = if side == Side::Buy { -position } else { position };
         let others = self.counted_orders(account, instrument, order.id);
-        let same_side = others.iter().filter(|other| other.request.side == side);
-        let open: i128 = same_side.map(|other| i128::from(other.remaining())).sum();
+        let same_group =
+            others.iter().filter(|other| self.order_group(other) == self.order_group(order));
+        let open: i128 = same_group.map(|other| i128::from(other.remaining())).sum();
         if side == Side::Sell && loan > 0 {
             let lent: i128 = self.borrowers(asset).iter().map(|id| self.debt(*id, asset)).sum();
             let most = if is_checked { self.terms(instrument).borrowable } else { Quantity::MAX };
@@ -183,13 +190,30 @@ impl Model {
             }
             Occasion::Trigger => !kind.is_limit(),
         };
+        let total = if trades_now { quantity } else { quantity + open };
+        let reduces = if self.rules < 22 {
+            quantity <= closable && (trades_now || open <= closable)
+        } else {
+            let closable = closable.max(0);
+            let of_side = others.iter().filter(|other| other.request.side == side);
+            let sum = |orders: &mut dyn Iterator<Item = &&Order>| -> i128 {
+                orders.map(|other| i128::from(other.remaining())).sum()
+            };
+            let at_market =
+                sum(&mut of_side.clone().filter(|other| other.request.kind == OrderKind::Market));
+            let fits_reversal = quantity + sum(&mut of_side.clone()) <= 2 * closable;
+            if total <= closable {
+                trades_now || at_market <= closable || fits_reversal
+            } else {
+                (trades_now || kind == OrderKind::Market) && fits_reversal
+            }
+        };
         if side == Side::Buy {
-            let covered = if trades_now { quantity } else { quantity + open };
-            let is_cover = covered <= closable.max(0) && self.venue_can_lend(asset, loan);
+            let may_borrow = if self.rules < 22 { total <= closable.max(0) } else { reduces };
+            let is_cover = may_borrow && self.venue_can_lend(asset, loan);
             let own_cash = (free - self.debt(account, asset)).max(0);
             require(is_cover || needed <= own_cash, InsufficientBalance)?;
         }
-        let reduces = quantity <= closable && (trades_now || open <= closable);
         if is_checked && !reduces {
             let margin = self.margin(account, self.instrument(instrument).quote, Some(order));
             let required = part_of(margin.exposure, self.short_sales.rates.initial);
@@ -226,11 +250,7 @@ impl Model {
     pub(super) fn repay_loans(&mut self) {
         for ((account, shares), buy_in) in self.short_sales.buy_ins.clone() {
             if -self.net(account, shares) <= buy_in.short_max.0 {
-                self.short_sales.buy_ins.remove(&(account, shares));
-                if self.orders.contains_key(&buy_in.order) {
-                    self.expire(buy_in.order, OrderStatus::Expired, CloseReason::Exchange);
-                }
-                self.emit(BuyInEnded { account, instrument: buy_in.instrument });
+                self.end_buy_in(account, shares);
             }
         }
         for ((account, asset), debt) in self.short_sales.debts.clone() {
@@ -242,7 +262,49 @@ impl Model {
         }
     }
 
+    fn end_buy_in(&mut self, account: AccountId, shares: AssetId) {
+        let buy_in = self.short_sales.buy_ins.remove(&(account, shares)).unwrap();
+        if self.orders.contains_key(&buy_in.order) {
+            self.expire(buy_in.order, OrderStatus::Expired, CloseReason::Exchange);
+        }
+        self.emit(BuyInEnded { account, instrument: buy_in.instrument });
+    }
+
     // Margin. (§53)
+
+    /// An order's side, and the number of its group.
+    fn order_group(&self, order: &Order) -> (Side, u8) {
+        let number = match order.request.kind {
+            OrderKind::StopLoss | OrderKind::StopLossLimit if self.rules >= 22 => 1,
+            OrderKind::Market if self.rules >= 22 => 2,
+            _ => 0,
+        };
+        (order.request.side, number)
+    }
+
+    fn closable(&self, account: AccountId, stock: InstrumentId, side: Side) -> i128 {
+        let position = self.net(account, self.instrument(stock).base);
+        (if side == Side::Buy { -position } else { position }).max(0)
+    }
+
+    /// The order with the id `new` is rounded by itself.
+    fn group_notional(&self, group: &[&Order], last: Price, new: OrderId) -> i128 {
+        let mut shares_at_last = 0;
+        let mut sum = 0;
+        for order in group {
+            let price = self.counted_price(order);
+            let is_at_last = match order.request.side {
+                Side::Buy => order.price().is_zero() && order.request.stop_price.is_zero(),
+                Side::Sell => price == last,
+            };
+            if is_at_last && self.rules >= 22 && order.id != new {
+                shares_at_last += i128::from(order.remaining());
+            } else {
+                sum += notional(price, Quantity(order.remaining())).0;
+            }
+        }
+        sum + mul_div(shares_at_last, last.0.into(), SCALE.into())
+    }
 
     fn counted_orders(&self, account: AccountId, stock: InstrumentId, but: OrderId) -> Vec<&Order> {
         let mut orders = self.open_orders(account, Some(stock));
@@ -266,7 +328,8 @@ impl Model {
         let mut margin = Margin { equity: self.net(account, currency), ..Margin::default() };
         for stock in self.stocks().into_iter().filter(|stock| stock.quote == currency) {
             let position = self.net(account, stock.base);
-            let value = value_of(position, self.last_price(stock.id).unwrap_or_default());
+            let last = self.last_price(stock.id).unwrap_or_default();
+            let value = value_of(position, last);
             margin.equity += value;
             margin.long += value.max(0);
             margin.short += (-value).max(0);
@@ -274,16 +337,20 @@ impl Model {
             let mut orders = self.counted_orders(account, stock.id, replaced);
             orders.extend(new.filter(|new| new.request.instrument == stock.id));
             let mut exposure = value.abs();
-            for (side, sign) in [(Side::Buy, 1), (Side::Sell, -1)] {
-                let mut quantity = 0;
-                let mut sum = 0;
-                for order in orders.iter().filter(|order| order.request.side == side) {
-                    quantity += i128::from(order.remaining());
-                    sum += notional(self.counted_price(order), Quantity(order.remaining())).0;
+            for &side in Side::ALL {
+                let closable = self.closable(account, stock.id, side);
+                let closed = if closable > 0 { value.abs() } else { 0 };
+                let mut sum = value.abs() - closed;
+                for number in 0..3 {
+                    let mut group = orders.clone();
+                    group.retain(|order| self.order_group(order) == (side, number));
+                    let quantity: i128 =
+                        group.iter().map(|order| i128::from(order.remaining())).sum();
+                    if quantity > closable {
+                        sum += (self.group_notional(&group, last, replaced) - closed).max(0);
+                    }
                 }
-                if quantity > (-sign * position).max(0) {
-                    exposure = exposure.max(sign * value + sum);
-                }
+                exposure = exposure.max(sum);
             }
             margin.exposure += exposure;
         }
@@ -351,7 +418,7 @@ impl Model {
     /// What follows the consequences of a command that is no order.
     pub(super) fn enforce_margins(&mut self, command: &Command) {
         let to_check = std::mem::take(&mut self.short_sales.to_check);
-        if self.short_sales.debts.is_empty() {
+        if self.short_sales.debts.is_empty() && self.short_sales.calls.is_empty() {
             return;
         }
         for (account, asset) in to_check {
@@ -366,56 +433,165 @@ impl Model {
                 | Command::LiftHalt(_)
                 | Command::SetInstrumentStatus(_)
         );
-        if !tries || self.killed.contains(&AccountId::VENUE) {
-            return;
+        if tries && !self.killed.contains(&AccountId::VENUE) {
+            self.place_buy_ins();
+            self.close_called_positions();
         }
-        for key in Vec::from_iter(self.short_sales.buy_ins.keys().copied()) {
-            let Some(&buy_in) = self.short_sales.buy_ins.get(&key) else { continue };
-            if self.events.len() <= EVENTS_MAX && !self.orders.contains_key(&buy_in.order) {
-                self.buy_in(buy_in);
+        for (account, asset) in self.short_sales.calls.clone() {
+            let figures = self.maintenance(account, asset);
+            if figures.equity >= figures.required {
+                self.short_sales.calls.remove(&(account, asset));
+                self.emit(figures);
             }
         }
     }
 
-    fn check_maintenance(&mut self, account: AccountId, asset: AssetId) {
+    fn place_buy_ins(&mut self) {
+        for key in Vec::from_iter(self.short_sales.buy_ins.keys().copied()) {
+            let Some(&buy_in) = self.short_sales.buy_ins.get(&key) else { continue };
+            if self.events.len() <= EVENTS_MAX
+                && !self.orders.contains_key(&buy_in.order)
+                && self.buy_in(buy_in)
+            {
+                self.run_triggers();
+            }
+        }
+    }
+
+    // Margin calls. (§57)
+
+    fn maintenance(&self, account: AccountId, asset: AssetId) -> MarginCalled {
         let Margin { equity, long, short, .. } = self.margin(account, asset, None);
         let rates = self.short_sales.rates;
         let required =
             part_of(long, rates.maintenance_long) + part_of(short, rates.maintenance_short);
-        if equity >= required {
+        MarginCalled { account, asset, equity: Amount(equity), required: Amount(required) }
+    }
+
+    fn stocks_in(&self, currency: AssetId) -> Vec<InstrumentId> {
+        let stocks = self.stocks().into_iter().filter(|stock| stock.quote == currency);
+        stocks.map(|stock| stock.id).collect()
+    }
+
+    fn check_maintenance(&mut self, account: AccountId, asset: AssetId) {
+        let call = self.maintenance(account, asset);
+        if call.equity >= call.required {
             return;
         }
-        self.emit(MarginCalled {
-            account,
-            asset,
-            equity: Amount(equity),
-            required: Amount(required),
-        });
-        let stocks = self.stocks().into_iter().filter(|stock| stock.quote == asset);
-        for stock in Vec::from_iter(stocks.map(|stock| stock.id)) {
-            self.expire_own(account, stock, Side::ALL, CloseReason::MarginCall);
-            self.demand_buy_in(account, stock, 0, BuyInCause::MarginCall);
+        self.emit(call);
+        for stock in self.stocks_in(asset) {
+            self.withdraw_orders(account, stock, Side::ALL, CloseReason::MarginCall);
+            if self.rules < 22 {
+                self.demand_buy_in(account, stock, 0, BuyInCause::MarginCall);
+            }
+        }
+        if self.rules >= 22 {
+            self.short_sales.calls.insert((account, asset));
         }
     }
 
-    // Buy-ins. (§55)
+    fn close_called_positions(&mut self) {
+        for (account, currency) in self.short_sales.calls.clone() {
+            for side in [Side::Buy, Side::Sell] {
+                for stock in self.stocks_in(currency) {
+                    while self.events.len() <= EVENTS_MAX
+                        && self.close_position(account, stock, side)
+                    {}
+                }
+            }
+        }
+    }
 
-    fn expire_own(
+    /// Returns whether the position has become smaller.
+    fn close_position(&mut self, account: AccountId, instrument: InstrumentId, side: Side) -> bool {
+        let Instrument { base, quote, definition, .. } = *self.instrument(instrument);
+        let figures = self.maintenance(account, quote);
+        let shortfall = figures.required.0 - figures.equity.0;
+        let closable = self.closable(account, instrument, side);
+        let is_due = shortfall > 0
+            && closable > 0
+            && definition.status == InstrumentStatus::Trading
+            && !self.short_sales.buy_ins.contains_key(&(account, base))
+            && (side == Side::Buy || self.net(account, quote) < 0);
+        if !is_due {
+            return false;
+        }
+        let rates = self.short_sales.rates;
+        let rate = if side == Side::Buy { rates.maintenance_short } else { rates.maintenance_long };
+        let last = self.last_price(instrument).unwrap_or_default();
+        let value = mul_div(shortfall, SCALE.into(), rate.max(1).into());
+        let shares = mul_div(value, SCALE.into(), last.0.max(1).into());
+        let lot = i128::from(self.lot_size(instrument));
+        let round_up = |shares: i128, unit: i128| (shares + unit - 1) / unit * unit;
+        let quantity =
+            round_up(round_up(shares.clamp(1, Quantity::MAX.0.into()), SCALE.into()), lot);
+        if side == Side::Buy {
+            let cause = BuyInCause::MarginCall;
+            let short_max = Amount((closable - quantity).max(0));
+            let order = OrderId::NONE;
+            if !self.buy_in(BuyInSet { account, instrument, cause, short_max, order }) {
+                return false;
+            }
+            self.end_buy_in(account, base);
+        } else if !self.sell_out(account, instrument, quantity.min(closable / lot * lot)) {
+            return false;
+        }
+        let is_smaller = self.closable(account, instrument, side) < closable;
+        self.withdraw_orders(account, instrument, Side::ALL, CloseReason::MarginCall);
+        self.run_triggers();
+        is_smaller
+    }
+
+    /// Returns whether it has placed an order.
+    fn sell_out(&mut self, account: AccountId, stock: InstrumentId, quantity: i128) -> bool {
+        let order = self.forced_order(account, stock, Side::Sell, quantity as u128);
+        let sold = if quantity == 0 { 0 } else { self.dry_run(&order).base };
+        let loan = (i128::from(order.remaining()) - self.free(&order)).max(0);
+        if sold == 0 || !self.venue_can_lend(self.instrument(stock).base, loan) {
+            return false;
+        }
+        let id = OrderId(self.last_order + 1);
+        self.accept(order, loan);
+        if self.orders.contains_key(&id) {
+            self.expire(id, OrderStatus::Expired, CloseReason::Exchange);
+        }
+        true
+    }
+
+    fn withdraw_orders(
         &mut self,
         account: AccountId,
         stock: InstrumentId,
         sides: &[Side],
         reason: CloseReason,
     ) {
-        let mut orders = self.open_orders(account, Some(stock));
+        let mut orders = if self.rules >= 22 {
+            self.counted_orders(account, stock, OrderId::NONE)
+        } else {
+            self.open_orders(account, Some(stock))
+        };
         let is_buy_in = |id| self.short_sales.buy_ins.values().any(|buy_in| buy_in.order == id);
         orders.retain(|order| sides.contains(&order.request.side) && !is_buy_in(order.id));
+        let lot = i128::from(self.lot_size(stock));
+        let mut kept: BTreeMap<(Side, u8), i128> = BTreeMap::new();
         for id in Vec::from_iter(orders.iter().map(|order| order.id)) {
-            if self.orders.contains_key(&id) {
+            let Some(order) = self.orders.get(&id).cloned() else { continue };
+            let kept = kept.entry(self.order_group(&order)).or_default();
+            let room = self.closable(account, stock, order.request.side) - *kept;
+            let whole_lots = room / lot * lot;
+            if self.rules >= 22 && i128::from(order.remaining()) <= room {
+                *kept += i128::from(order.remaining());
+            } else if self.rules >= 22 && whole_lots > 0 {
+                *kept += whole_lots;
+                let quantity = Quantity(order.executed + order.prevented + whole_lots as u64);
+                self.amend_with_pair(id, quantity, order.request.client_order_id);
+            } else {
                 self.expire(id, OrderStatus::Expired, reason);
             }
         }
     }
+
+    // Buy-ins. (§55)
 
     fn demand_buy_in(
         &mut self,
@@ -436,27 +612,38 @@ impl Model {
         self.emit(buy_in);
     }
 
-    fn buy_in(&mut self, buy_in: BuyInSet) {
-        let BuyInSet { account, instrument, short_max, .. } = buy_in;
-        let Instrument { base, quote, definition, .. } = *self.instrument(instrument);
-        let has_lots = definition.filters.has(filter::LOT_SIZE);
-        let step = if has_lots { definition.filters.lot_size.step.0.max(1) } else { 1 };
-        let lacking = (-self.net(account, base) - short_max.0).unsigned_abs();
-        let quantity = lacking.next_multiple_of(step.into()).min(Quantity::MAX.0.into());
+    fn forced_order(
+        &self,
+        account: AccountId,
+        instrument: InstrumentId,
+        side: Side,
+        quantity: u128,
+    ) -> Order {
+        let prefix = if side == Side::Buy { "buy-in" } else { "sell-out" };
         let mut names =
-            (self.last_order + 1..).map(|id| Text::new(&format!("buy-in-{id}")).unwrap());
+            (self.last_order + 1..).map(|id| Text::new(&format!("{prefix}-{id}")).unwrap());
         let is_free = |name: &_| self.find_by_client_order_id(account, instrument, name).is_none();
         let request = OrderRequest {
             account,
             instrument,
+            side,
             kind: OrderKind::Market,
-            quantity: Quantity(quantity as u64),
+            quantity: Quantity(quantity.min(Quantity::MAX.0.into()) as u64),
             client_order_id: names.find(is_free).unwrap(),
             ..OrderRequest::EMPTY
         };
-        let mut order = self.arriving(request, OrderTerms::NONE);
+        self.arriving(request, OrderTerms::NONE)
+    }
+
+    /// Returns whether it has placed an order.
+    fn buy_in(&mut self, buy_in: BuyInSet) -> bool {
+        let BuyInSet { account, instrument, short_max, .. } = buy_in;
+        let Instrument { base, quote, definition, .. } = *self.instrument(instrument);
+        let lacking = (-self.net(account, base) - short_max.0).unsigned_abs();
+        let quantity = lacking.next_multiple_of(self.lot_size(instrument).into());
+        let mut order = self.forced_order(account, instrument, Side::Buy, quantity);
         if !definition.status.accepts_orders() || self.find_upper(&mut order).is_err() {
-            return;
+            return false;
         }
         let needed = if definition.status.is_auction() {
             order.need()
@@ -465,12 +652,12 @@ impl Model {
         };
         let loan = (needed - self.free(&order)).max(0);
         if needed == 0 || !self.venue_can_lend(quote, loan) {
-            return;
+            return false;
         }
         let placed = BuyInSet { order: OrderId(self.last_order + 1), ..buy_in };
         self.short_sales.buy_ins.insert((account, base), placed);
         self.emit(placed);
         self.accept(order, loan);
-        self.run_triggers();
+        true
     }
 }

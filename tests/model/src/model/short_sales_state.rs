@@ -12,6 +12,8 @@ pub(super) struct ShortSales {
     pub(super) debts: BTreeMap<(AccountId, AssetId), i128>,
     /// By account and by the asset of the shares.
     pub(super) buy_ins: BTreeMap<(AccountId, AssetId), BuyInSet>,
+    /// The accounts and currencies of the pending margin calls.
+    pub(super) calls: BTreeSet<(AccountId, AssetId)>,
     /// The accounts and currencies whose maintenance margin this command has to check.
     pub(super) to_check: BTreeSet<(AccountId, AssetId)>,
     /// Set while a revert places an order again.

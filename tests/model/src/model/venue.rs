@@ -2,7 +2,7 @@
 
 use super::limits::check_instrument;
 use super::*;
-use protocol::instrument::Symbol;
+use protocol::instrument::{Symbol, flag};
 
 const INSTRUMENTS_MAX: usize = 65_536;
 const ASSETS_MAX: usize = 65_536;
@@ -287,7 +287,12 @@ impl Model {
     pub(super) fn set_fees(&mut self, command: &SetFees) -> CheckResult {
         let SetFees { scope, name, maker, taker, .. } = *command;
         let named_venue = scope == FeeScope::Venue && !name.is_empty();
-        if maker > COMMISSION_RATE_MAX || taker > COMMISSION_RATE_MAX || named_venue {
+        let removes = self.rules >= 22
+            && scope != FeeScope::Venue
+            && maker == COMMISSION_RATE_NONE
+            && taker == COMMISSION_RATE_NONE;
+        let is_too_high = maker > COMMISSION_RATE_MAX || taker > COMMISSION_RATE_MAX;
+        if is_too_high && !removes || named_venue {
             return Err(RejectReason::InvalidDefinition);
         }
         let (mut instrument, mut account) = (InstrumentId::NONE, AccountId::NONE);
@@ -308,10 +313,14 @@ impl Model {
             FeeScope::Venue => Some(self.fees.get(&key).copied().unwrap_or_default()),
             FeeScope::Instrument | FeeScope::Account => self.fees.get(&key).copied(),
         };
-        if current == Some(rates) {
+        if current == Some(rates) || removes && current.is_none() {
             return Err(RejectReason::NoChange);
         }
-        self.fees.insert(key, rates);
+        if removes {
+            self.fees.remove(&key);
+        } else {
+            self.fees.insert(key, rates);
+        }
         self.emit(FeesSet { scope, instrument, account, maker, taker });
         Ok(())
     }
@@ -328,10 +337,19 @@ impl Model {
         Ok(())
     }
 
+    /// (§37)
+    pub(super) fn is_charged_in_quote(&self, id: InstrumentId) -> bool {
+        let pays_cash = self.instruments.iter().any(|listing| {
+            let takes_shares = listing.definition.flags & flag::COMMISSION_IN_SHARES != 0;
+            listing.id == id && listing.definition.is_stock() && !takes_shares
+        });
+        self.charges_in_quote || (self.rules >= 22 && pays_cash)
+    }
+
     /// A spot order that arrives now. (§37)
     pub(super) fn arriving(&self, request: OrderRequest, terms: OrderTerms) -> Order {
         let rates = self.rates(request.instrument, request.account);
-        let reserves = self.charges_in_quote && request.side == Side::Buy;
+        let reserves = self.is_charged_in_quote(request.instrument) && request.side == Side::Buy;
         let reserved_rate = reserves.then_some(rates.maker.max(rates.taker));
         Order { reserved_rate, ..Order::new(request, terms) }
     }

@@ -322,6 +322,8 @@ impl Machines {
             Err(error) => println!("left out: the standby's wrong clock: {error}"),
         }
         let flags = std::mem::take(&mut self.nodes[standby - 1].flags);
+        // The folder remembers its mirror.
+        fs::remove_file(self.node(standby).data.join("mirrors.json"))?;
         self.restart_standby(standby, primary)?;
         self.expect_difference(standby, "--mirror")?;
         self.nodes[standby - 1].flags = flags;

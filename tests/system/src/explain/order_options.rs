@@ -110,7 +110,7 @@ fn a_trailing_stop_says_what_it_followed_and_where_it_fires() {
     );
     check(
         &log.text("waits"),
-        &["open: waits for its trigger", "the lowest trade since it came was 104"],
+        &["open: waits for its trigger", "the lowest trade while it was open was 104"],
     );
 }
 
@@ -137,7 +137,7 @@ fn the_orders_of_a_list_say_what_the_others_did() {
         &[
             "list      OCO 1 with #2",
             "prices of the pair",
-            "expired: the other order of the pair works",
+            "expired: another order of its list traded",
         ],
     );
     check(
@@ -208,8 +208,8 @@ fn an_auction_says_why_it_executed_an_order_or_not() {
         &[
             "rests: buy 101, 1 of 1",
             "BTCUSDT is TRADING now",
+            "the auction ended at 101 for 3: it got 3 in 1 trade, because its side had more",
             "partly filled: 3 @ 101 as maker against #3",
-            "the auction ended at 101 for 3: it took part with 1 trades",
         ],
     );
     check(

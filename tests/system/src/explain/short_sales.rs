@@ -71,13 +71,31 @@ fn a_buy_in_has_its_cause_and_passes_no_checks() {
 
 #[test]
 fn a_margin_call_has_its_figures_in_the_expired_order_and_in_the_buy_in() {
-    let log = log("bob sell 1000 @ 70
+    let log = log("dave sell 10 @ 80 id=offer
+         bob sell 1000 @ 70
          bob buy 1 @ 70 stp=none
-         dave buy 10 @ 40 id=bid
          tick
          time +24h
          tick");
     let figures = "the equity 4000 USD was below the maintenance margin 6300";
-    check(&log.text("bid"), &["expired", figures]);
-    check(&log.text("buy-in-6"), &["placed    by the exchange", figures, "filled: 300 @ 70"]);
+    check(&log.text("offer"), &["expired", figures]);
+    check(&log.text("buy-in-6"), &["placed    by the exchange", figures, "filled: 110 @ 70"]);
+}
+
+#[test]
+fn a_sell_out_has_the_figures_of_its_margin_call_and_passes_no_checks() {
+    let log = log("bob sell 600 @ 60
+         dave buy 600 @ 60 ioc
+         bob buy 1000 @ 40
+         bob sell 1 @ 40 stp=none
+         tick
+         time +24h
+         tick");
+    let figures =
+        "sell-out: at the end of a day, the equity 1000 USD was below the maintenance margin 3000";
+    check(
+        &log.text("sell-out-7"),
+        &["placed    by the exchange, to sell out a long position", figures],
+    );
+    assert_eq!(log.trail("sell-out-7")["checks"]["passed"], serde_json::json!([]));
 }

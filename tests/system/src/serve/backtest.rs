@@ -78,6 +78,13 @@ impl Backtest {
         self
     }
 
+    /// The run is void from this request on, so it gets no response.
+    fn started_again(self) -> Backtest {
+        let admin = rest(&self.server.http).with_token(&self.server.token);
+        drop(admin.admin("POST", "clock", &json!({"action": "step"})));
+        self.with_next_bot()
+    }
+
     fn time(&self) -> u64 {
         Http::new(&self.server.http).get("/api/v3/time").ok()["serverTime"].as_u64().unwrap()
     }
@@ -133,7 +140,7 @@ fn trade_in_lockstep(backtest: Backtest) -> Value {
 #[test]
 fn a_bot_that_moves_the_clock_gets_the_same_result_however_it_was_started() {
     let flags = ["--latency", "30ms", "--spread", "0", "--slippage", "0"];
-    let json = trade_in_lockstep(Backtest::start(&flags));
+    let json = trade_in_lockstep(Backtest::start(&flags).started_again());
     let expected = json!({
         "status": "complete", "mode": "lockstep", "from": START, "to": START + 10 * MINUTE - 1,
         "startValue": "10000.00000000", "buyAndHoldReturn": "0.10000000", "fills": 2, "trades": 1, "wins": 1,
@@ -149,10 +156,7 @@ fn a_bot_that_moves_the_clock_gets_the_same_result_however_it_was_started() {
     let more = ["--speed", "1", "--data", data.path().to_str().unwrap()];
     let in_real_time = Backtest::start(&[&flags[..], &more].concat());
     in_real_time.order("BUY", "1").ok();
-    // The run is void from here on, so the response may not come.
-    let admin = rest(&in_real_time.server.http).with_token(&in_real_time.server.token);
-    drop(admin.admin("POST", "clock", &json!({"action": "step"})));
-    assert_eq!(trade_in_lockstep(in_real_time.with_next_bot()), json);
+    assert_eq!(trade_in_lockstep(in_real_time.started_again()), json);
     let bytes = fs::read_dir(data.path().join("log"))
         .unwrap()
         .map(|it| it.unwrap().metadata().unwrap().len());
@@ -269,15 +273,14 @@ fn the_slippage_of_a_stop_order_counts_from_its_stop_price() {
 }
 
 #[test]
-fn an_unmodified_bot_is_started_again_in_the_present_and_the_result_has_the_recorded_dates() {
+fn in_real_time_a_bot_runs_in_the_present_and_the_result_has_the_recorded_dates() {
     let trades = format!(
         "1,100.00,1.001,1,{START},true,true\n2,101.00,1.001,1,{},true,true\n",
         START + 1_500
     );
-    let undecided = Backtest::spawn("BTCUSDT-trades-2024-03.csv", &trades, &[]).with_next_bot();
     let began = now_ms();
-    assert_eq!(undecided.time(), START);
-    let backtest = undecided.with_next_bot();
+    let backtest =
+        Backtest::spawn("BTCUSDT-trades-2024-03.csv", &trades, &["--speed", "1"]).with_next_bot();
     assert!((began..=now_ms()).contains(&backtest.time()));
     let (_, json, output) = backtest.finish();
     assert_eq!(

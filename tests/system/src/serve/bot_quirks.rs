@@ -120,11 +120,12 @@ fn by_address_all_local_connections_and_keys_share_one_counter() {
         "[[rate_limit]]\nkind = \"REQUEST_WEIGHT\"\ninterval = \"DAY\"\ncount = 1\nlimit = 50";
     let server = Setting::quiet(folder.path(), limit).set("server.limits_by", "address").start();
     let mut trader = Trader::new(&server, &server.key("demo-a", &["USER_DATA"]));
+    let get = |path| Http::new(&server.http).request("GET", path, &[("User-Agent", "bot")], "");
     let replies = [
-        Http::new(&server.http).get("/api/v3/exchangeInfo"),
+        get("/api/v3/exchangeInfo"),
         trader.call("GET", "/api/v3/account", &[]),
-        Http::new(&server.http).get("/no/such/path"),
-        Http::new(&server.http).get("/api/v3/exchangeInfo"),
+        get("/no/such/path"),
+        get("/api/v3/exchangeInfo"),
     ];
     let seen = replies.each_ref().map(|it| (it.status, it.header("x-mbx-used-weight-1d").unwrap()));
     assert_eq!(seen, [(200, "20"), (200, "40"), (404, "41"), (429, "61")]);

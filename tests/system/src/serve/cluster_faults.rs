@@ -9,7 +9,9 @@ use test_support::until;
 
 use super::api::{Trader, rows};
 use super::child::{Server, Setting, output};
-use super::cluster::{copy_key, is_ready, leader, peer_addresses, setting, three};
+use super::cluster::{
+    cluster_status, copy_key, is_ready, leader, peer_addresses, setting, start_all, three,
+};
 use super::http::Http;
 
 fn status(setting: &Setting, server: &Server) -> String {
@@ -51,6 +53,18 @@ fn a_node_without_a_majority_closes_user_streams_and_serves_no_stale_read() {
     let error =
         output(|out| admin::cluster_status(&settings[0].settings_at(&servers[0].http), out));
     assert!(error.unwrap_err().contains("no node responds"));
+}
+
+#[test]
+fn a_follower_has_its_status_as_json_and_prints_the_command_that_reaches_the_leader() {
+    let folder = tempfile::tempdir().unwrap();
+    let (settings, servers) = three(folder.path(), |setting| setting);
+    let follower = (leader(&servers[0]) + 1) % 3;
+    let at_follower = settings[follower].settings_at(&servers[follower].http);
+    let json = output(|out| admin::cluster_json(&at_follower, out)).unwrap();
+    assert_eq!(serde_json::from_str::<Value>(&json).unwrap()["node"], follower + 1);
+    let error = output(|out| admin::lead(&at_follower, follower as u8 + 1, out)).unwrap_err();
+    assert!(error.contains(&format!("outcry cluster lead {} --", follower + 1)), "{error}");
 }
 
 #[test]
@@ -120,4 +134,31 @@ fn a_cluster_begins_from_a_backup_at_any_node() {
     copy_key(&second, &first);
     let servers = [second.start(), first.start()];
     assert!(servers.iter().all(|server| open_orders(server) == 1));
+}
+
+#[test]
+fn only_a_cluster_that_was_begun_with_encryption_requires_it() {
+    // `off` leaves the folders as the releases up to 0.11 did by default.
+    for (at_first, expected) in [(None, "required"), (Some("off"), "preferred")] {
+        let folder = tempfile::tempdir().unwrap();
+        let addresses = peer_addresses();
+        let settings = [1, 2, 3].map(|node| setting(folder.path(), node, &addresses));
+        let earlier = settings.clone().map(|setting| match at_first {
+            Some(policy) => setting.set("cluster.encryption", policy),
+            None => setting,
+        });
+        super::cluster::begin(&earlier);
+        let servers = start_all(&earlier);
+        until("three votes", || servers.iter().all(is_ready));
+        servers.into_iter().for_each(Server::stop);
+
+        empty(&settings[2], &settings[0]);
+        for server in &start_all(&settings) {
+            until("encrypted links", || {
+                let members = cluster_status(server)["members"].to_string();
+                members.matches("\"isEncrypted\":true").count() == 2
+            });
+            assert_eq!(cluster_status(server)["encryption"], expected);
+        }
+    }
 }

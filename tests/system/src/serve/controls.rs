@@ -214,6 +214,9 @@ fn an_order_is_replaced(server: &Server) {
     );
     server.admin("DELETE", "orders?account=demo-a&symbol=LTCUSDT", NOTHING).ok();
     assert_eq!(open(&mut trader), 0);
+    let order = reported["orderId"].to_string();
+    let reasons = server.admin("GET", &format!("reasons?orders={order},999999"), NOTHING).ok();
+    assert_eq!(reasons, json!({ order: "the exchange canceled it" }));
 }
 
 fn open(trader: &mut Trader) -> usize {

@@ -257,7 +257,7 @@ fn a_server_does_not_begin_a_feed_that_somebody_else_keeps() {
 fn watch(venue: &Server, data: &Path, log: &Path) -> Process {
     let (ws, rest) = (venue.ws.as_str(), venue.http.as_str());
     let to = ["--ws-url", ws, "--rest-url", rest, "--data", data.to_str().unwrap(), "--json"];
-    let what = ["feed", "watch", "--venue", "binance", "--symbol", "BTCUSDT"];
+    let what = ["feed", "watch", "--symbol", "binance:BTCUSDT"];
     Process::start(&[&what[..], &to[..]].concat(), log)
 }
 

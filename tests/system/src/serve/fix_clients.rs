@@ -2,6 +2,8 @@
 //! password.
 
 use std::fs;
+use std::io::{Read, Write};
+use std::net::TcpStream;
 
 use fix::Version;
 use serde_json::{Value, json};
@@ -108,6 +110,23 @@ fn a_logon_of_fix_4_2_to_another_target_is_rejected_in_its_version_except_by_bin
     client.send("A", LOGON);
     client.version = Version::Fix44;
     assert!(client.expect("49=SPOT").contains("BeginString"));
+}
+
+#[test]
+fn a_logon_in_another_version_is_told_both_versions_by_its_target() {
+    let (_folder, setting) = demo();
+    let server = setting.start();
+    for version in ["FIX.4.0", "FIX.4.1", "FIX.4.3", "FIXT.1.1"] {
+        let body = "35=A|49=BOT|56=OUTCRY|34=1|52=20270105-12:00:00|98=0|108=30|";
+        let logon = format!("8={version}|9={}|{body}10=000|", body.len());
+        let mut socket = TcpStream::connect(&server.env["FIX_OE"]).unwrap();
+        socket.write_all(logon.replace('|', "\x01").as_bytes()).unwrap();
+        let mut response = String::new();
+        socket.read_to_string(&mut response).unwrap();
+        for part in ["35=5", "49=OUTCRY", "56=BOT", "FIX.4.4 or FIX.4.2"] {
+            assert!(response.contains(part), "{version}: {response}");
+        }
+    }
 }
 
 #[test]

@@ -82,6 +82,29 @@ fn a_rejected_request_shows_the_live_order_and_leaves_it_alone() {
 }
 
 #[test]
+fn a_status_request_finds_an_old_filled_order_and_tells_an_archived_one_from_an_unknown_one() {
+    let (_folder, setting) = demo();
+    let server = setting.set("history.closed_orders", "1").start();
+    server.trader("demo-b").limit("LTCUSDT", "SELL", "9", "100").ok();
+    let mut client = session(&server, "FIX_OE", &server.demo_key("A"));
+    client.send("D", &format!("11=entry|{MARKET}"));
+    client.expect("150=0");
+    client.expect("150=F");
+    let [archived, _] = ["a", "b"].map(|name| {
+        client.send("D", &format!("11={name}|{RESTING}"));
+        client.expect("150=0");
+        client.send("F", &format!("11=cancel-{name}|41={name}|55=LTCUSDT|54=1"));
+        value(&client.expect("150=4"), 37).to_owned()
+    });
+    client.send("H", "11=entry|55=LTCUSDT|54=1");
+    client.expect("150=I|39=2");
+    for (id, text) in [(archived.as_str(), "-2026 "), ("999999", "Unknown order.")] {
+        client.send("H", &format!("11=any|37={id}|55=LTCUSDT|54=1"));
+        assert!(value(&client.expect("150=I|39=8"), 58).starts_with(text));
+    }
+}
+
+#[test]
 fn a_rejected_logon_is_logged_and_leaves_the_live_session_alone() {
     let (_folder, setting) = demo();
     let server = setting.start();

@@ -124,7 +124,7 @@ fn a_large_move_leaves_a_book() {
 }
 
 #[test]
-fn a_start_with_a_mirror_leaves_the_generated_past_and_its_price_level() {
+fn a_mirror_of_a_generated_venue_keeps_the_price_level_and_stays_without_its_flag() {
     let folder = tempfile::tempdir().unwrap();
     let setting = Setting::demo(folder.path());
     let server = setting.start();
@@ -136,9 +136,39 @@ fn a_start_with_a_mirror_leaves_the_generated_past_and_its_price_level() {
     assert_near(units(&book()["bidPrice"]), 30_000 * UNIT);
     mirroring.stop();
     let server = setting.start();
-    let days = get(&server, "/api/v3/klines?symbol=BTCUSDT&interval=1d&limit=1000");
-    assert_eq!(rows(&days).len(), 1_000);
-    assert_near(units(&days[999][4]), price(&server, "/api/v3", "BTCUSDT"));
+    until("the mirror", || {
+        get(&server, "/feed/v1/mirror?symbol=BTCUSDT")[0]["state"] == "following"
+    });
+}
+
+#[test]
+fn a_paper_account_keeps_its_orders_and_its_source() {
+    let folder = tempfile::tempdir().unwrap();
+    let plain = Setting::demo(folder.path());
+    let follows = |server: &Server| {
+        until("the mirror", || {
+            get(server, "/feed/v1/mirror?symbol=BTCUSDT")[0]["state"] == "following"
+        });
+    };
+    let server = plain.clone().with(&["--mirror", "generated-a:BTCUSDT"]).start();
+    follows(&server);
+    let bid = units(&get(&server, "/api/v3/ticker/bookTicker?symbol=BTCUSDT")["bidPrice"]);
+    let far_below = (bid / UNIT * 8 / 10).to_string();
+    server.trader("demo-a").limit("BTCUSDT", "BUY", "0.01", &far_below).ok();
+    server.stop();
+
+    for (flag, advice) in [
+        ("generated-b:BTCUSDT=BTCUSDT", "start with --mirror generated-a:BTCUSDT as before"),
+        ("generated-a:ETHUSDT", "name a new folder with --data"),
+    ] {
+        let mut process = plain.clone().with(&["--mirror", flag]).spawn();
+        assert!(!process.wait().success());
+        assert!(process.output().contains(advice), "{}", process.output());
+    }
+    let server = plain.start();
+    follows(&server);
+    let open = server.trader("demo-a").call("GET", "/api/v3/openOrders", &[]).ok();
+    assert_eq!(rows(&open).len(), 1);
 }
 
 #[test]

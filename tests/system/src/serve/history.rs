@@ -1,9 +1,9 @@
 //! Tests of unlimited history. A server that keeps almost nothing in memory and has a report must return the
-//! same pages as one that keeps everything.
+//! same pages as one that keeps everything. Without a report it must say what it no longer has.
 
 use serde_json::{Value, json};
 
-use super::api::{now_ms, rows};
+use super::api::{Trader, now_ms, rows};
 use super::child::{Server, Setting};
 use super::http::Http;
 
@@ -136,4 +136,98 @@ fn a_server_with_a_report_responds_like_one_that_keeps_all() {
     for (few, all) in few.iter().zip(&all) {
         assert_eq!(few, all);
     }
+}
+
+/// The paths of an order and of the fills, on spot and on futures.
+const SPOT: [&str; 2] = ["/api/v3/order", "/api/v3/myTrades"];
+const FUTURES: [&str; 2] = ["/fapi/v1/order", "/fapi/v1/userTrades"];
+
+fn with_futures_funds(server: &Server) -> [Trader; 2] {
+    ["demo-a", "demo-b"].map(|name| {
+        let deposit = json!({ "id": name, "account": name, "asset": "USDT.F", "amount": "9000" });
+        server.admin("POST", "deposits", &deposit).ok();
+        server.trader(name)
+    })
+}
+
+/// Returns the order's id.
+fn place(trader: &mut Trader, path: &str, side: &str, name: &str) -> String {
+    let order = [
+        ("symbol", SYMBOL),
+        ("side", side),
+        ("type", "LIMIT"),
+        ("timeInForce", "GTC"),
+        ("quantity", "1"),
+        ("price", "100"),
+        ("newClientOrderId", name),
+    ];
+    trader.call("POST", path, &order).ok()["orderId"].to_string()
+}
+
+fn error_code(trader: &mut Trader, path: &str, parameter: (&str, &str)) -> i64 {
+    let (status, code) = trader.call("GET", path, &[("symbol", SYMBOL), parameter]).rejection();
+    assert_eq!(status, 400);
+    code
+}
+
+#[test]
+fn a_filled_order_outlives_cancels_and_only_an_own_canceled_one_is_archived() {
+    for ([path, fills], canceled_code) in [(SPOT, -2026), (FUTURES, -2013)] {
+        let folder = tempfile::tempdir().unwrap();
+        let setting = Setting::quiet(folder.path(), "").set("history.closed_orders", "3");
+        // The second start must use the saved views.
+        let setting = setting.set("history.replay_bytes_max", "0");
+        let server = setting.start();
+        let [mut owner, mut other] = with_futures_funds(&server);
+        let quote = |owner: &mut Trader| {
+            let id = place(owner, path, "BUY", "quote");
+            owner.call("DELETE", path, &[("symbol", SYMBOL), ("orderId", &id)]).ok();
+            id
+        };
+        let canceled = quote(&mut owner);
+        let filled = place(&mut owner, path, "BUY", "entry");
+        let foreign = place(&mut other, path, "SELL", "entry");
+        (0..6).for_each(|_| _ = quote(&mut owner));
+        let check = |server: Server| {
+            let mut owner = server.trader("demo-a");
+            for id in [("orderId", filled.as_str()), ("origClientOrderId", "entry")] {
+                assert_eq!(owner.get(path, &[("symbol", SYMBOL), id])["status"], "FILLED");
+            }
+            let own_fills = owner.get(fills, &[("symbol", SYMBOL), ("orderId", &filled)]);
+            assert_eq!(rows(&own_fills).len(), 1);
+            let codes = [&canceled, &foreign, "999999"]
+                .map(|id| error_code(&mut owner, path, ("orderId", id)));
+            assert_eq!(codes, [canceled_code, -2013, -2013]);
+            server.stop();
+        };
+        check(server);
+        check(setting.start());
+    }
+}
+
+#[test]
+fn a_range_of_fills_that_reaches_evicted_ones_fails() {
+    let folder = tempfile::tempdir().unwrap();
+    let server = keeping(Setting::quiet(folder.path(), ""), "1").start();
+    let [mut owner, mut other] = with_futures_funds(&server);
+    let start = (now_ms() - 60_000).to_string();
+    for [path, fills] in [SPOT, FUTURES] {
+        let orders = ["a", "b", "c", "d", "e"].map(|name| {
+            place(&mut other, path, "SELL", name);
+            place(&mut owner, path, "BUY", name)
+        });
+        let newest = owner.get(fills, &[("symbol", SYMBOL)]);
+        let [fill] = rows(&newest) else { panic!("{newest}") };
+        for range in [("fromId", fill["id"].to_string()), ("orderId", orders[4].clone())] {
+            assert_eq!(owner.get(fills, &[("symbol", SYMBOL), (range.0, &range.1)]), newest);
+        }
+        for range in [("fromId", "1"), ("startTime", &start), ("orderId", &orders[0])] {
+            assert_eq!(error_code(&mut owner, fills, range), -1127, "{fills}: {range:?}");
+        }
+        assert_eq!(error_code(&mut owner, path, ("orderId", &orders[0])), -1127);
+    }
+    assert_eq!(error_code(&mut owner, "/fapi/v1/income", ("startTime", &start)), -1127);
+    assert_eq!(error_code(&mut owner, "/fapi/v1/income", ("incomeType", "TRANSFER")), -1127);
+    assert_eq!(rows(&owner.get("/fapi/v1/income", &[("limit", "1")])).len(), 1);
+    server.stop();
 }

@@ -123,10 +123,9 @@ impl Model {
     }
 
     fn check(&mut self, server: &Server) {
-        assert_eq!(
-            self.check_newest(server),
-            [KEPT.min(self.trades.len()), KEPT.min(self.closed[1].len())]
-        );
+        let filled = KEPT.min(self.trades.len());
+        let canceled = KEPT.min(self.closed[1].len() - self.trades.len());
+        assert_eq!(self.check_newest(server), [filled, filled + canceled]);
         self.check_candles(server);
     }
 
@@ -139,7 +138,15 @@ impl Model {
         for (account, closed) in self.closed.iter().enumerate() {
             let orders = clients.signed(account, "allOrders", json!({ "limit": 1_000 }));
             order_count = rows(&orders).len();
-            let expected = newest(closed, order_count);
+            // Filled and canceled orders are evicted separately.
+            let mut expected = Vec::new();
+            for status in ["FILLED", "CANCELED"] {
+                let all = Vec::from_iter(closed.iter().filter(|(.., other)| *other == status));
+                let count = rows(&orders).iter().filter(|order| order["status"] == status).count();
+                expected.extend_from_slice(newest(&all, count));
+            }
+            expected.sort_by_key(|(id, ..)| *id);
+            assert_eq!(expected.len(), order_count);
             for (order, (id, name, status)) in rows(&orders).iter().zip(expected) {
                 let found = (number(&order["orderId"]), &order["clientOrderId"], &order["status"]);
                 assert_eq!(found, (*id, name, &json!(status)));

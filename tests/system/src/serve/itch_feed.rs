@@ -150,7 +150,7 @@ fn receivers_with_loss_go_on_across_kills_and_stops_and_the_export_has_their_mes
     assert!(counts[2].recovered_messages > 0, "{counts:?}");
 
     let (data, into) = (setting.data(), folder.path().join("files"));
-    let export = ["export", data.to_str().unwrap(), "--into", into.to_str().unwrap()];
+    let export = ["export", data.to_str().unwrap(), "--out", into.to_str().unwrap()];
     let depth = depth(&server);
     server.stop();
     run_itch(&export).unwrap();
@@ -173,7 +173,7 @@ fn receivers_with_loss_go_on_across_kills_and_stops_and_the_export_has_their_mes
 #[test]
 fn a_new_session_begins_if_sent_messages_may_be_lost() {
     let folder = tempfile::tempdir().unwrap();
-    let setting = demo(&folder).set("itch.drop_percent", "30");
+    let setting = demo(&folder).set("itch.drop_percent", "30").set("log.durability", "async");
     let mut server = setting.start();
     let mut receiver = Receiver::join(&server, 0);
     trade(&server, 1);

@@ -44,7 +44,7 @@ fn check_window(window: &Value, count: u64, unknown: &[&str]) {
 }
 
 #[test]
-fn each_request_with_a_command_is_measured_on_one_thread_and_on_two() {
+fn reports_traces_and_metrics_count_each_command_on_one_thread_and_on_two() {
     for fused in ["true", "false"] {
         let folder = tempfile::tempdir().unwrap();
         let server = Setting::quiet(folder.path(), "").set("threads.fused", fused).start();
@@ -71,13 +71,19 @@ fn each_request_with_a_command_is_measured_on_one_thread_and_on_two() {
         assert_eq!(same["start"], own["start"]);
         check_window(&admin(&server, "accounts/demo-b/latency")["start"], 2, &[]);
         check_trace(&server, &order);
-        let http = server
-            .logged_on(&server.key("demo-a", &["TRADE"]))
-            .call("myLatency", &json!({ "timestamp": now_ms(), "recvWindow": 60_000 }));
-        assert_eq!(http["status"], 401, "the key may not read: {http}");
         check_metrics(&server);
         server.stop();
     }
+}
+
+#[test]
+fn a_key_that_may_only_trade_cannot_read_its_latency() {
+    let folder = tempfile::tempdir().unwrap();
+    let server = Setting::quiet(folder.path(), "").start();
+    let mut socket = server.logged_on(&server.key("demo-a", &["TRADE"]));
+    let response =
+        socket.call("myLatency", &json!({ "timestamp": now_ms(), "recvWindow": 60_000 }));
+    assert_eq!(response["status"], 401, "{response}");
 }
 
 #[track_caller]

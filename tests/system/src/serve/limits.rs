@@ -1,7 +1,7 @@
 //! Tests of rate limits. Usage is reported, excess requests are rejected, and a client that does not back off
 //! is banned until the operator lifts the ban.
 
-use sdk::Message;
+use sdk::{Message, tungstenite};
 use serde_json::{Value, json};
 
 use super::api::{DAY_MS, Trader, avoid_end_of_window, rows};
@@ -81,6 +81,46 @@ fn too_much_is_rejected_then_banned_and_the_operator_lifts_it() {
     server.stop();
 }
 
+#[test]
+fn unsigned_requests_share_the_counter_of_their_address_except_those_of_own_tools() {
+    avoid_end_of_window(DAY_MS);
+    let folder = tempfile::tempdir().unwrap();
+    let server = Setting::quiet(folder.path(), LIMITS).start();
+    let get = |path, header| {
+        Http::new(&server.http).request("GET", path, &[("User-Agent", "bot"), header], "")
+    };
+    let of_bot = ("Accept", "*/*");
+    let of_web_ui = ("Referer", server.http.as_str());
+    let connect = |query: &str| {
+        let stream = std::net::TcpStream::connect(server.ws.trim_start_matches("ws://")).unwrap();
+        tungstenite::client(format!("{}/ws-api/v3{query}", server.ws), stream).is_ok()
+    };
+    let others_are_served = || {
+        get("/api/v3/exchangeInfo", of_web_ui).ok();
+        assert!(connect("?webUi=true"));
+        Http::new(&server.http).get("/api/v3/exchangeInfo").ok();
+        Socket::open(&server.ws, "/ws-api/v3").ok("exchangeInfo", &json!({}));
+        let key = server.key("demo-a", &["USER_DATA"]);
+        Trader::new(&server, &key).call("GET", "/api/v3/account", &[]).ok();
+    };
+    others_are_served();
+    assert!(connect(""));
+    for count in 1..=9 {
+        let weight = (2 + count * 20).to_string();
+        let reply = get("/api/v3/exchangeInfo", of_bot);
+        assert_eq!((reply.status, reply.header("x-mbx-used-weight-1d")), (200, Some(&*weight)));
+    }
+    assert_eq!(get("/api/v3/account", ("X-MBX-APIKEY", "any")).rejection(), (429, -1003));
+    assert!(!connect(""));
+    let mut statuses = (0..10).map(|_| get("/api/v3/ping", of_bot).status);
+    assert_eq!(statuses.find(|status| *status != 429), Some(418));
+    others_are_served();
+    // 60 of these use the weight of a minute. The count may restart once in between.
+    let mut statuses = (0..121).map(|_| get("/fapi/v1/ticker/24hr", of_bot).status);
+    assert_eq!(statuses.find(|status| *status != 200), Some(429));
+    server.stop();
+}
+
 fn limits_are_shown(base: &str) {
     let info = Http::new(base).get("/api/v3/exchangeInfo").ok();
     let limits = rows(&info["rateLimits"]);
@@ -124,8 +164,7 @@ fn over_the_socket_too(server: &super::child::Server) {
         responses.into_iter().find(|response| response["status"] != 200).expect("a refusal");
     assert_eq!((&rejected["status"], &rejected["error"]["code"]), (&json!(429), &json!(-1003)));
     assert!(rejected["error"]["data"]["retryAfter"].is_u64(), "{rejected}");
-    // All programs on this machine share one address, but that does not block the others, with or without a
-    // key.
+    // That blocks no other connection of a tool, with or without a key.
     Socket::open(&server.ws, "/ws-api/v3").ok("ping", &json!({}));
     Http::new(&server.http).get("/api/v3/exchangeInfo").ok();
     let mut known = server.logged_on(&server.key("demo-b", &["USER_DATA"]));

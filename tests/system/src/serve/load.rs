@@ -59,7 +59,8 @@ fn a_mistake_gets_its_next_step() {
         ("", "--via fix", "there is no FIX_OE"),
         ("FIX_OE=127.0.0.1", "--via fix", "FIX_OE must be HOST:PORT"),
         ("", "--key-type hmac", "add --via fix"),
-        ("", "--rate 1,500", "for one, write --rate 1500"),
+        ("", "--rate 1,500", "write --rate 1500, or --rate 1 --rate 500"),
+        ("", "--rate 1,050", "try `outcry load --env env --rate 1050`"),
         ("", "--rate 20,000", "try `outcry load --env env --rate 20000`"),
         ("", "--rate 1,000,5,000", "--rate 1000,5000`"),
         ("", "--report x.pdf", "write --report x.html"),
@@ -71,31 +72,43 @@ fn a_mistake_gets_its_next_step() {
         let mut load = load(folder.path(), &format!("--env env {arguments}"));
         assert!(!load.wait().success() && load.output().contains(expected), "{expected}");
     }
+    assert!(!folder.path().join("x.pdf").exists());
 }
 
 #[test]
-fn several_rates_give_a_row_each_and_a_chart() {
+fn several_rates_give_a_row_each_and_a_report_in_each_format() {
     let folder = tempfile::tempdir().unwrap();
     let _demo = Setting::demo(folder.path()).start();
     let common =
         "--env data/demo.env --seconds 2 --warm-up 0 --connections 2 --rate 60,30 --report";
     let mut failed = load(folder.path(), &format!("{common} missing/chart.html"));
-    assert!(!failed.wait().success() && failed.output().contains("choose another --report"));
-    let mut load = load(folder.path(), &format!("{common} chart.html"));
+    assert!(
+        !failed.wait().success() && failed.output().contains("name a file in a writable folder")
+    );
+    let mut load =
+        load(folder.path(), &format!("{common} chart.html --report runs.json --report runs.xml"));
     assert!(load.wait().success());
     let output = load.output();
-    let page = fs::read_to_string(folder.path().join("chart.html")).unwrap();
+    let [page, document, suite] = ["chart.html", "runs.json", "runs.xml"]
+        .map(|name| fs::read_to_string(folder.path().join(name)).unwrap());
+    let document: serde_json::Value = serde_json::from_str(&document).unwrap();
+    assert!(document["isPassed"] == true && suite.contains(r#"tests="2" failures="0""#), "{suite}");
     let conditions =
         format!(", outcry {}, without --low-latency, durability ", env!("CARGO_PKG_VERSION"));
     assert!(output.contains(&conditions) && page.contains(&conditions), "{output}");
-    for rate in [60, 30] {
+    for (index, rate) in [60, 30].into_iter().enumerate() {
         let mut rows = output.lines().map(|line| {
             Vec::from_iter(line.split_whitespace().map_while(|cell| cell.parse::<u64>().ok()))
         });
         let row = rows.find(|row| row.len() == 10 && row[0] == rate).expect(&output);
         let (responses, trades) = row[2..].split_at(4);
         assert!(responses.is_sorted() && trades.is_sorted() && trades[0] > 0, "{row:?}");
-        assert!(page.contains(&format!("p99 at {rate}/s: {} µs", responses[1])));
-        assert!(page.contains(&format!("max at {rate}/s: {} µs", trades[3])));
+        assert!(page.contains(&format!("[{rate},{}]", responses[1])));
+        assert!(page.contains(&format!("[{rate},{}]", trades[3])));
+        let run = &document["runs"][index];
+        assert_eq!(
+            [&run["responsesUs"]["p99"], &run["tradesUs"]["max"]],
+            [responses[1], trades[3]]
+        );
     }
 }

@@ -3,7 +3,6 @@
 use std::fs;
 use std::process::Command;
 
-use inspect::point_in_time::parse_time;
 use serde_json::Value;
 use test_support::TIMEOUT;
 
@@ -45,7 +44,7 @@ fn text_lines_have_a_time_and_a_level_and_the_banner_has_neither() {
     assert!(log.lines().any(|it| it.starts_with("outcry ") && it.contains(BANNER)), "{log}");
     assert!(log.contains(&format!("Z WARN outcry: {WARNING}")), "{log}");
     let (time, last) = log.lines().last().unwrap().split_once(' ').unwrap();
-    assert!(parse_time(time).is_some(), "{log}");
+    assert!(user_input::time::parse(time).is_some(), "{log}");
     assert_eq!(last, "INFO outcry: stopped");
 }
 
@@ -56,7 +55,7 @@ fn with_json_standard_error_has_only_objects() {
     let lines: Vec<Value> = log.lines().map(|it| serde_json::from_str(it).expect(it)).collect();
     let last = lines.last().unwrap();
     assert_eq!([&last["level"], &last["message"]], ["INFO", "stopped"]);
-    assert!(parse_time(last["time"].as_str().unwrap()).is_some(), "{log}");
+    assert!(user_input::time::parse(last["time"].as_str().unwrap()).is_some(), "{log}");
 }
 
 #[test]

@@ -223,7 +223,8 @@ fn every_layout_polls_trades_and_keeps_its_orders() {
         ("threads.fused=true log.durability=sync", &[]),
     ] {
         let folder = tempfile::tempdir().unwrap();
-        let mut setting = Setting::quiet(folder.path(), "").set("threads.waiting", "spin");
+        let mut setting =
+            without_syncs(Setting::quiet(folder.path(), "")).set("threads.waiting", "spin");
         for each in settings.split(' ') {
             setting = setting.with(&["--set", each]);
         }
@@ -242,9 +243,15 @@ fn every_layout_polls_trades_and_keeps_its_orders() {
 fn every_stage_of_a_cluster_node_polls() {
     let folder = tempfile::tempdir().unwrap();
     // Nine threads that never sleep would starve each other on a small machine, unless they yield.
-    let (_, servers) =
-        cluster::three(folder.path(), |setting| setting.set("threads.waiting", "yield"));
+    let (_, servers) = cluster::three(folder.path(), |setting| {
+        without_syncs(setting).set("threads.waiting", "yield")
+    });
     check_polling(&servers[0], &["orders", "ingest", "apply"]);
+}
+
+/// A thread that syncs sleeps meanwhile.
+fn without_syncs(setting: Setting) -> Setting {
+    setting.set("log.durability", "async")
 }
 
 /// Trades, and checks that these threads do not sleep between the orders.

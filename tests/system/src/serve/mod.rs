@@ -21,6 +21,7 @@ mod demo;
 mod demo_account;
 mod demo_history;
 mod depth;
+mod durability;
 mod events;
 mod fanout;
 mod feed_live;
@@ -36,6 +37,7 @@ mod futures_api;
 #[cfg(debug_assertions)]
 mod futures_streams;
 mod generated_market;
+mod generated_reads;
 mod halted;
 mod history;
 mod history_files;

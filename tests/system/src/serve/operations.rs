@@ -55,8 +55,10 @@ fn a_history_database_that_outlives_a_restore_is_not_served() {
     assert!(fills(&mut trade(&server, "101", 9)).is_err());
     wait_for(&server, "/readyz", "as after a restore");
     server.stop();
-    let verified =
-        super::child::command(&["verify", "--url", &url]).arg(setting.data()).output().unwrap();
+    let verified = super::child::command(&["verify", "--database", &url])
+        .arg(setting.data())
+        .output()
+        .unwrap();
     assert_eq!(verified.status.code(), Some(1));
     assert!(String::from_utf8_lossy(&verified.stdout).contains("as after a restore"));
 }

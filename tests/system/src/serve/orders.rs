@@ -107,7 +107,8 @@ fn orders_older_than_what_is_kept(server: &Server) {
     let all = a.get("/api/v3/allOrders", SYMBOL);
     let listed: Vec<&Value> = rows(&all).iter().filter(is_open).map(|it| &it["orderId"]).collect();
     assert_eq!(listed, open.iter().collect::<Vec<_>>());
-    assert_eq!(rows(&all).len(), open.len() + CLOSED_KEPT, "{all}");
+    // Nor does a cancel evict the order that was filled.
+    assert_eq!(rows(&all).len(), 1 + open.len() + CLOSED_KEPT, "{all}");
 
     let canceled = a.call("DELETE", "/api/v3/openOrders", SYMBOL).ok();
     let ids = |list: &[Value]| list.iter().map(|it| it["orderId"].clone()).collect::<Vec<_>>();
@@ -117,7 +118,8 @@ fn orders_older_than_what_is_kept(server: &Server) {
         open.iter().map(|id| [json!("CANCELED"), json!("CANCELED"), id.clone()]).collect();
     assert_eq!(kinds(&reports), canceled.iter().map(|it| it.each_ref()).collect::<Vec<_>>());
     let all = a.get("/api/v3/allOrders", SYMBOL);
-    assert_eq!(ids(rows(&all)), open[open.len() - CLOSED_KEPT..], "the last closed: {all}");
+    let kept = [&[best], &open[open.len() - CLOSED_KEPT..]].concat();
+    assert_eq!(ids(rows(&all)), kept, "the filled one and the last canceled: {all}");
 }
 
 /// Whether the prevented match closes the taker is known only at its end.

@@ -91,23 +91,27 @@ fn the_route_follows_the_trades_and_agrees_with_the_daily_report_and_after_a_res
 }
 
 #[test]
-fn after_retention_it_begins_at_a_snapshot_and_says_so() {
+fn the_figures_cover_the_events_that_retention_has_removed() {
     let folder = tempfile::tempdir().unwrap();
     let setting = Setting::quiet(folder.path(), "").set("log.segment_bytes", "65536");
     let setting =
-        setting.set("limits.retention_bytes_max", "65536").set("limits.snapshots_kept", "2");
+        setting.set("limits.retention_bytes_max", "65536").set("limits.snapshots_kept", "1");
     let server = setting.start();
     take(&server, "BUY", "2", "100");
-    check(&performance(&server), &json!({"truncated": false, "fills": 1}));
     trade_until_the_first_segment_is_removed(&[&server], &[&setting]);
+    check(&performance(&server), &json!({"truncated": false, "fills": 1}));
     server.stop();
     let server = setting.start();
     take(&server, "BUY", "1", "100");
     let found = performance(&server);
-    check(&found, &json!({"truncated": true, "transfers": "0.00000000"}));
+    check(&found, &json!({"truncated": false, "fills": 2, "fees": "0.30000000"}));
     let balances = server.trader("demo-a").balances();
     let total = |asset: &str| balances[asset].0 + balances[asset].1;
     assert_eq!(units(&found["endValue"]), total("USDT") + 100 * total("LTC"));
+
+    // No symbol is quoted in LTC, so those figures were not saved.
+    let in_ltc = server.admin("GET", "accounts/demo-a/performance?quote=LTC", &Value::Null).ok();
+    check(&in_ltc, &json!({"truncated": true, "fills": 1}));
 }
 
 #[test]

@@ -18,7 +18,6 @@ quote = "USD"
 reference_price = "50"
 lot_size = { min_qty = 1, max_qty = 1000000, step_size = 1 }
 [instrument.calendar]
-trading_days = true
 daily_price_limit = "0.3"
 entries = [
     { days = "sun", time = "03:00", status = "TRADING" },
@@ -220,8 +219,16 @@ fn only_an_account_that_may_sell_short_has_debts_and_a_margin_account() {
     assert_eq!(amounts, [0, 0, 300, 0, -300]);
     let cash = units(&row_of(&margin["userAssets"], "USD")["netAsset"]);
     assert_eq!(units(&margin["marginLevel"]), cash / 15_000);
+    assert_eq!(margin["collateralMarginLevel"], margin["marginLevel"]);
+    // No pair gives USD a price in USDT, so the debt in ACME counts as 0 there.
+    let in_usdt = seller.get("/sapi/v1/asset/wallet/balance", &[("quoteAsset", "USDT")]);
+    assert_eq!(units(&margin["TotalCollateralValueInUSDT"]), units(&in_usdt[0]["balance"]));
     let wallets = seller.get("/sapi/v1/asset/wallet/balance", &[("quoteAsset", "USD")]);
     assert_eq!(units(&wallets[0]["balance"]), cash - 15_000 * SHARE);
+
+    let of_operator = server.admin("GET", "accounts/demo-a/stocks", &Value::Null).ok();
+    assert_eq!(margin["stockAccounts"], of_operator);
+    assert_eq!(units(&of_operator[0]["equity"]), cash - 15_000 * SHARE);
 
     let account = server.trader("demo-b").get("/api/v3/account", &[]);
     assert!(!account.to_string().contains("borrowed"), "{account}");
@@ -230,6 +237,27 @@ fn only_an_account_that_may_sell_short_has_debts_and_a_margin_account() {
         (400, -3003)
     );
     assert!(problems(&server).contains("--short-sales"));
+}
+
+#[test]
+fn only_a_short_sellers_stream_has_debts() {
+    let (_folder, server) = exchange();
+    let mut seller = subscribed(&server, "/ws-api/v3");
+    let mut buyer = Socket::open(&server.ws, "/ws-api/v3");
+    buyer.ok("session.logon", &logon_parameters(&server.demo_key("B"), now_ms()));
+    buyer.ok("userDataStream.subscribe", &json!({}));
+    sell_short(&server);
+    let last_shares = |socket: &mut Socket| {
+        let received = socket.events_so_far();
+        let balances = rows(&received.last().unwrap()["event"]["B"]);
+        balances.iter().find(|balance| balance["a"] == "ACME").unwrap().clone()
+    };
+    let none = "0.00000000";
+    assert_eq!(
+        last_shares(&mut seller),
+        json!({"a": "ACME", "f": none, "l": none, "borrowed": "300.00000000"})
+    );
+    assert_eq!(last_shares(&mut buyer), json!({"a": "ACME", "f": "10300.00000000", "l": none}));
 }
 
 #[test]
@@ -277,7 +305,7 @@ fn a_recall_is_reported_in_every_protocol_and_its_buy_in_is_not_counted() {
 }
 
 #[test]
-fn the_end_of_a_day_reports_the_fee_as_a_balance_and_a_margin_call_as_orders() {
+fn the_end_of_a_day_reports_the_fee_and_a_margin_call() {
     let (_folder, server) = exchange();
     sell_short(&server);
     server.admin("PUT", "instruments/ACME/lending", &json!({"borrowFee": "0.36"})).ok();
@@ -286,21 +314,37 @@ fn the_end_of_a_day_reports_the_fee_as_a_balance_and_a_margin_call_as_orders() {
     let cash = trader.balances()["USD"].0;
     server.admin("POST", "end-of-day", &json!({"symbol": "ACME"})).ok();
     let received = socket.events_so_far();
-    let [position] = &received[..] else { panic!("{received:?}") };
+    let [fee, position] = &received[..] else { panic!("{received:?}") };
     let shown = units(&position["event"]["B"][0]["f"]);
     assert!(shown < cash && shown == trader.balances()["USD"].0, "{position}");
+    let fee = &fee["event"];
+    assert_eq!([&fee["e"], &fee["a"], &fee["borrowFeeOf"]], ["balanceUpdate", "USD", "ACME"]);
+    assert_eq!(units(&fee["d"]), shown - cash);
 
     open(&server);
     server.admin("PUT", "margin", &json!({"maintenanceShort": "1"})).ok();
-    trader.limit("ACME", "BUY", "10", "45").ok();
-    server.trader("demo-b").limit("ACME", "SELL", "300", "52").ok();
+    trader.limit("ACME", "SELL", "10", "60").ok();
+    trader.limit("ACME", "BUY", "300", "45").ok();
+    server.trader("demo-b").limit("ACME", "SELL", "300", "50").ok();
     let mut client = standard(&server, Version::Fix42, "FIX_OE", "OLD", "A");
     server.admin("POST", "end-of-day", &json!({"symbol": "ACME"})).ok();
+    let news = client.expect("35=B|148=Margin call");
+    assert!(news.contains("the maintenance margin 15000 USD"), "{news}");
+    let received = socket.events_so_far();
+    let mut all = received.iter().map(|message| &message["event"]);
+    let call = all.find(|event| event["e"] == "marginCall").unwrap();
+    let account = &trader.get("/sapi/v1/margin/account", &[])["stockAccounts"][0];
+    assert_eq!(call["isMet"], false);
+    assert_eq!(call["equity"], account["equity"]);
+    assert_eq!(units(&call["maintenanceMargin"]), 15_000 * SHARE);
     client.expect("150=4|58=its account is below the maintenance margin");
     open(&server);
-    client.expect("150=0|38=300|58=buy-in after a margin call");
-    client.expect("150=2|31=52");
-    assert_eq!(debt(&mut trader, "ACME"), 0);
+    // The equity is 10,000 USD less the fees of one or two weeks, so it covers 195 to 197 shares.
+    client.expect("150=0|58=buy-in after a margin call");
+    client.expect("150=2|31=50");
+    client.expect("150=D|378=5|44=45");
+    let short = debt(&mut trader, "ACME");
+    assert!((195 * SHARE..=197 * SHARE).contains(&short), "{short}");
 }
 
 #[test]
@@ -340,6 +384,73 @@ fn the_advice_names_what_an_order_lacks_and_a_stocks_features_are_no_problem() {
         assert_eq!(order(key, fields).rejection(), (400, -2010), "{fields}");
         let listed = problems(&server);
         assert!(listed.contains(advice), "{fields}: {listed}");
+    }
+}
+
+#[test]
+fn a_day_order_never_outlives_its_day_on_a_calendar_that_closes() {
+    let (_folder, server) = exchange();
+    let entries = json!([
+        {"days": "mon-sun", "time": "00:00", "status": "CLOSED"},
+        {"days": "mon-sun", "time": "00:00:01", "status": "TRADING"},
+    ]);
+    let set_calendar = |symbol: &str, body: Value| {
+        server.admin("PUT", &format!("instruments/{symbol}/calendar"), &body).ok()
+    };
+    let mut client = standard(&server, Version::Fix44, "FIX_OE", "BOT", "B");
+    let mut expires_at_the_close = |name: &str| {
+        client.send("D", &format!("11={name}|55=ACME|54=1|38=1|40=2|44=40"));
+        client.expect("150=0|59=0");
+        server.admin("POST", "end-of-day", &json!({"symbol": "ACME"})).ok();
+        client.expect(&format!("150=C|11={name}"));
+    };
+    expires_at_the_close("of-file");
+    set_calendar("ACME", json!({"entries": []}));
+    server.admin("PUT", "instruments/ACME/status", &json!({"status": "TRADING"})).ok();
+    assert_eq!(set_calendar("ACME", json!({"entries": entries}))["tradingDays"], true);
+    expires_at_the_close("of-admin");
+
+    // A pair has no trading days by default, so nothing would end the order.
+    assert_ne!(set_calendar("LTCUSDT", json!({"entries": entries}))["tradingDays"], true);
+    let cases = [
+        ("D", "11=none|40=2|44=90", "150=8"),
+        ("D", "11=day|40=2|44=90|59=0", "150=8"),
+        ("D", "11=stop|40=3|99=110", "150=8"),
+        ("D", "11=gtc|40=2|44=90|59=1", "150=0"),
+        ("G", "11=changed|41=gtc|40=2|44=91|59=0", "35=9"),
+        ("D", "11=market|40=1", "150=0"),
+    ];
+    for (kind, fields, expected) in cases {
+        client.send(kind, &format!("{fields}|55=LTCUSDT|54=1|38=1"));
+        let response = client.expect(expected);
+        assert_eq!(response.contains("trading_days"), expected != "150=0", "{response}");
+    }
+}
+
+#[test]
+fn a_last_close_that_open_orders_cross_needs_a_decision() {
+    let (_folder, server) = exchange();
+    let mut trader = server.trader("demo-b");
+    let set_close = |body: Value| server.admin("PUT", "instruments/ACME/close", &body);
+    let cases = [
+        ("side=BUY&type=LIMIT&timeInForce=GTC&price=49", "49", "48"),
+        ("side=SELL&type=LIMIT&timeInForce=GTC&price=51", "51", "52"),
+        ("side=SELL&type=STOP_LOSS&stopPrice=45", "46", "45"),
+        ("side=SELL&type=TAKE_PROFIT&stopPrice=55", "54", "55"),
+    ];
+    for (order, harmless, crossed) in cases {
+        let query = format!("symbol=ACME&quantity=1&{order}");
+        as_bot(&server, "B", "POST", "/api/v3/order", &query).ok();
+        set_close(json!({"price": harmless})).ok();
+        let refusal = set_close(json!({"price": crossed}));
+        assert_eq!(refusal.status, 409, "{order}");
+        assert!(refusal.json().to_string().contains("cancelOrders"), "{order}");
+        assert_eq!(
+            set_close(json!({"price": crossed, "cancelOrders": false})).ok()["openOrders"],
+            1
+        );
+        assert_eq!(set_close(json!({"price": "50", "cancelOrders": true})).ok()["canceled"], 1);
+        assert_eq!(trader.get("/api/v3/openOrders", &[]), json!([]));
     }
 }
 

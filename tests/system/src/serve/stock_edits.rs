@@ -29,7 +29,7 @@ const EDITS: [(&str, &str); 12] = [
     ("multiplier_up = \"1.2\"", "multiplier_up = \"1.5\""),
     ("volatility_band = \"0.1\"", "volatility_band = \"0.2\""),
     ("taker = \"0.03%\"", "taker = \"0.05%\""),
-    ("asset = \"quote\"", "asset = \"received\""),
+    ("[fees]", "[fees]\nasset = \"received\""),
     ("day_quantity_max = 1000000", "day_quantity_max = 7000"),
     ("\"STK100\",", "\"STK100\", \"STK101\","),
     ("# generated = true ", "generated = false "),
@@ -43,7 +43,7 @@ fn file(is_edited: &[bool], has_days: bool) -> String {
         text = text.replace(old, new);
     }
     if !has_days {
-        text = text.replace("trading_days = true", "").replace("daily_price_limit = \"0.3\"", "");
+        text = text.replace("daily_price_limit = \"0.3\"", "trading_days = false");
     }
     text
 }
@@ -78,7 +78,6 @@ fn edit_and_restart(seed: u64, has_days: bool) {
     let setting = Setting::bare(folder.path()).with(&["--config", path.to_str().unwrap()]);
     let mut random = Random::new(seed);
     let mut is_edited = [false; EDITS.len()];
-    let mut has_added_stock = false;
     let mut day = days((2031, 2, 12)).unwrap();
     for start in 0..STARTS {
         for _ in 0..2 {
@@ -113,14 +112,7 @@ fn edit_and_restart(seed: u64, has_days: bool) {
         let mut plan = command(&["config", "plan", "--config"]);
         let plan = plan.arg(&path).arg("--data").arg(setting.data()).output().unwrap();
         let plan = String::from_utf8(plan.stdout).unwrap();
-        has_added_stock |= is_edited[10];
-        let expected = if has_added_stock && !is_edited[10] {
-            "nothing to propose\nno longer in the file, but still in force:\n  \
-             [[instrument]] STK101: to end that, delist it through the admin API\n"
-        } else {
-            "nothing to propose: the state is as configured\n"
-        };
-        assert_eq!(plan, expected, "{context}");
+        assert_eq!(plan, "nothing to propose: the state is as configured\n", "{context}");
     }
 }
 

@@ -19,7 +19,7 @@ fn a_page_has_books_rates_latency_queues_cluster_and_feeds() {
     trader.limit("LTCUSDT", "BUY", "1", "89.5").ok();
     trader.limit("LTCUSDT", "SELL", "1", "90.25").ok();
     let shown = page(&server, Some(&server.token));
-    for part in ["ready  async", " commands/s", "committed", "65,536", "single node", "feeds"] {
+    for part in ["ready  sync", " commands/s", "committed", "65,536", "single node", "feeds"] {
         assert!(shown.contains(part), "`{part}`: {shown}");
     }
     let book = shown.lines().find(|line| line.starts_with("LTCUSDT ")).unwrap();

@@ -138,6 +138,7 @@ fn rejections_are_published(server: &Server, operator: &mut Socket, token: &str)
         (&json!("LTCUSDT"), &json!(-1013))
     );
     assert!(published["check"].is_string() && published["msg"].is_string(), "{published}");
+    assert!(is("text").starts_with("the price is too far from the market"), "{published}");
     assert_eq!(bot.call("POST", "/api/v3/order", &order("odd", "abc")).status, 400);
     let odd = event(operator, "odd");
     assert_eq!((&odd["asked"]["price"], &odd["check"]), (&json!("abc"), NOTHING));
@@ -154,6 +155,7 @@ fn rejections_are_published(server: &Server, operator: &mut Socket, token: &str)
     // Its audit trail shows the values that were compared.
     let trail = admin(server, token, "GET", "orders/cheap/life", NOTHING).ok();
     assert_eq!(trail["orders"][0]["status"], "REFUSED", "{trail}");
+    assert_eq!(trail["orders"][0]["checks"]["failed"]["text"], published["text"]);
     assert_eq!(admin(server, token, "GET", "orders/never-sent/life", NOTHING).status, 404);
 }
 

@@ -9,8 +9,8 @@ use std::time::Duration;
 use engine::{Engine, RULES_VERSION};
 use gateway::Apis;
 use gateway::server::run;
-use gateway_core::state::ViewCore;
 use gateway_core::state::link::EventCallback;
+use gateway_core::state::{HistoryLink, ViewCore};
 use gateway_core::testing::{NOW, host, shared};
 use gateway_core::{EventLink, EventLogError, Gateway, Link, Options, RingFull, Views, WakeSignal};
 use gateway_fix::{Role, SessionStore};
@@ -126,6 +126,14 @@ impl Exchange {
     }
 
     pub(super) fn start_with(more: &[&str], options: Options) -> Exchange {
+        Exchange::start_with_history(more, options, None)
+    }
+
+    pub(super) fn start_with_history(
+        more: &[&str],
+        options: Options,
+        history: Option<Box<dyn HistoryLink>>,
+    ) -> Exchange {
         let mut node = Node { engine: Engine::new(), origin: Origin::default(), log: Vec::new() };
         let (mut slots, mut language) = (random_log::slots(), StoryParser::new(RULES_VERSION));
         let venue =
@@ -145,8 +153,10 @@ impl Exchange {
         let options = Options { order_threads: ORDER_THREADS, rate_limits: true, ..options };
         let signals = Vec::from_iter((0..ORDER_THREADS).map(|_| Arc::default()));
         let link = NodeLink { node: Arc::new(Mutex::new(node)), signals, position: 0 };
+        let mut shared = shared(&options);
+        shared.history = history;
         let views = ViewCore::new(
-            Arc::new(shared(&options)),
+            Arc::new(shared),
             Views::new(&options, host()),
             Box::new(link.clone()),
             0,

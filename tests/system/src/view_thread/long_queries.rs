@@ -95,6 +95,27 @@ fn cancel_on_disconnect_does_not_wait_for_a_query() {
 }
 
 #[test]
+fn a_query_before_a_close_frame_or_a_half_close_gets_its_response() {
+    let ways_to_close: [fn(&mut Socket); 2] = [
+        |socket| socket.inner.close(None).unwrap(),
+        |socket| socket.inner.get_ref().socket().shutdown(Shutdown::Write).unwrap(),
+    ];
+    for close in ways_to_close {
+        let (exchange, permits) = exchange_with_busy_lists();
+        let [mut bot, mut observer, _] = exchange.sessions();
+        observer.call("userDataStream.subscribe", &json!({})).unwrap();
+        request_list(&exchange, &mut bot);
+        send(&mut bot, "order.place", &order());
+        close(&mut bot);
+        // The order passes the list only when the exchange has seen the close.
+        assert_eq!(next(&mut observer)["event"]["x"], "NEW");
+        drop(permits);
+        assert_eq!(next(&mut bot)["id"], "order.place");
+        assert_eq!(ids(&next(&mut bot)["result"]).len(), Sizes::TINY.short_list_max + 2);
+    }
+}
+
+#[test]
 fn a_query_that_outlasts_a_stop_gets_a_timeout() {
     let (exchange, permits) = exchange_with_busy_lists();
     thread::scope(|scope| {

@@ -3,6 +3,7 @@
 mod exchange;
 mod fast_path;
 mod long_queries;
+mod slow_database;
 mod standard_fix;
 
 use std::collections::BTreeSet;

@@ -2,11 +2,12 @@
 
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::thread::{self, JoinHandle};
+use std::sync::atomic::Ordering;
+use std::thread;
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, Result, anyhow, ensure};
+use anyhow::{Context, Result, ensure};
+use cli_support::text::count;
 use itch::mold::{Header, PACKET_BYTES_MAX};
 use itch::receiver::{Addresses, Delivery, Listener, join};
 use parking_lot::{Mutex, MutexGuard};
@@ -14,8 +15,9 @@ use protocol::Side;
 
 use super::market::{Depth, LEVELS_MAX};
 use super::record::Record;
-use crate::cluster::InterruptCheck;
+use crate::cluster::{InterruptCheck, wait_until};
 use crate::verdict::Verdict;
+use crate::worker::Worker;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// The share of each line's packets that the receiver drops, so that it needs retransmissions during faults.
@@ -39,22 +41,12 @@ impl SharedRecord {
     }
 }
 
-/// Sets its flag when it is dropped.
-struct StopOnDrop(Arc<AtomicBool>);
-
-impl Drop for StopOnDrop {
-    fn drop(&mut self) {
-        self.0.store(true, Ordering::Release);
-    }
-}
-
 pub(crate) struct Receiver {
     pub(super) record: SharedRecord,
     servers: Vec<SocketAddr>,
     /// The number of the newest message that the servers were asked for.
     compared_to: u64,
-    thread: JoinHandle<Sockets>,
-    stop: StopOnDrop,
+    thread: Worker<Sockets>,
 }
 
 impl Receiver {
@@ -62,15 +54,13 @@ impl Receiver {
         let (record, servers) = (SharedRecord::default(), addresses.requests.clone());
         let mut sockets =
             Sockets::open(addresses, record.clone()).context("cannot join the ITCH feed")?;
-        let stop = Arc::new(AtomicBool::new(false));
-        let stopped = Arc::clone(&stop);
-        let thread = thread::Builder::new().name("itch receiver".to_owned()).spawn(move || {
-            while !stopped.load(Ordering::Acquire) && !sockets.has_failed {
+        let thread = Worker::spawn("itch receiver", move |stop| {
+            while !stop.load(Ordering::Acquire) && !sockets.has_failed {
                 sockets.poll();
             }
             sockets
         })?;
-        Ok(Receiver { record, servers, compared_to: 0, thread, stop: StopOnDrop(stop) })
+        Ok(Receiver { record, servers, compared_to: 0, thread })
     }
 
     /// Waits until the receiver has a snapshot or a first message.
@@ -79,15 +69,11 @@ impl Receiver {
         timeout: Duration,
         interrupt_check: InterruptCheck<'_>,
     ) -> Result<()> {
-        let began = Instant::now();
-        while self.record.lock().position.is_none() && !self.thread.is_finished() {
-            interrupt_check()?;
-            ensure!(
-                began.elapsed() < timeout,
-                "no packet or no snapshot of the ITCH feed has arrived: check its addresses and interface"
-            );
-            thread::sleep(POLL_INTERVAL);
-        }
+        let is_over = || Ok(self.record.lock().position.is_some() || self.thread.is_finished());
+        ensure!(
+            wait_until(timeout, interrupt_check, is_over)?,
+            "no packet or no snapshot of the ITCH feed has arrived: check its addresses and interface"
+        );
         Ok(())
     }
 
@@ -128,9 +114,9 @@ impl Receiver {
         elections: u64,
         timeout: Duration,
     ) -> Result<Verdict> {
-        let Receiver { record, thread, stop, .. } = self;
-        drop(stop);
-        let mut sockets = thread.join().map_err(|_| anyhow!("the ITCH receiver panicked"))?;
+        let Receiver { record, thread, .. } = self;
+        thread.stop();
+        let mut sockets = thread.join().context("the ITCH receiver panicked")?;
         let deadline = Instant::now() + timeout;
         for node in 1..=nodes {
             if let Some(difference) =
@@ -149,9 +135,10 @@ impl Receiver {
                 "there were no messages or no resting orders to compare".to_owned(),
             ),
             true => Verdict::Passed(format!(
-                "{delivered} messages without a gap or a duplicate across {elections} elections, {recovered} \
+                "{delivered} messages without a gap or a duplicate across {}, {recovered} \
                  of them retransmitted; {copies} copies had the same bytes; the book of {levels} levels \
-                 equals the depth of every node"
+                 equals the depth of every node",
+                count(elections as usize, "election")
             )),
         })
     }

@@ -21,7 +21,7 @@ const HEADER_TAGS: [u32; 10] = [
 ];
 
 #[derive(Debug, Clone, Default)]
-pub(super) struct Record {
+pub(crate) struct Record {
     /// The beginning of all its ClOrdIDs.
     pub(super) prefix: String,
     pub(super) requests: Vec<Request>,

@@ -36,13 +36,11 @@ const END_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The drill's instructions.
 #[derive(Debug, Default)]
-pub(super) struct Control {
+pub(crate) struct Control {
     /// The node to move to, counted from 1. The trader sets it to 0 when that node has accepted an order.
     pub(super) wanted_node: AtomicUsize,
     /// Cancel all orders, and log out.
     pub(super) stop: AtomicBool,
-    /// Give up at once.
-    pub(super) abort: AtomicBool,
 }
 
 pub(super) struct Trader {
@@ -114,11 +112,12 @@ impl Trader {
         }
     }
 
-    pub(super) fn run(mut self) -> Record {
+    /// It gives up at once when `abort` is set.
+    pub(super) fn run(mut self, abort: &AtomicBool) -> Record {
         let mut last_error = "none".to_owned();
-        while !self.gives_up() {
+        while !self.gives_up(abort) {
             self.node = self.wanted_node().unwrap_or(self.node);
-            match self.trade() {
+            match self.trade(abort) {
                 Ok(Leave::Move) => {}
                 Ok(Leave::End) => return self.state.record,
                 Err(error) if is_violation(&error) => {
@@ -145,16 +144,16 @@ impl Trader {
         Some(self.control.wanted_node.load(Ordering::Acquire)).filter(|it| *it != 0)
     }
 
-    fn gives_up(&mut self) -> bool {
+    fn gives_up(&mut self, abort: &AtomicBool) -> bool {
         if self.control.stop.load(Ordering::Acquire) {
             self.stopped_at.get_or_insert_with(Instant::now);
         }
-        self.control.abort.load(Ordering::Acquire)
+        abort.load(Ordering::Acquire)
             || self.stopped_at.is_some_and(|it| it.elapsed() > END_TIMEOUT)
     }
 
     /// Trades over one connection.
-    fn trade(&mut self) -> Result<Leave, SessionError> {
+    fn trade(&mut self, abort: &AtomicBool) -> Result<Leave, SessionError> {
         let mut connection =
             FixConnection::open(&self.ports.addresses[self.node - 1], SILENCE_MAX)?;
         connection.set_read_timeout(INTERVAL)?;
@@ -162,7 +161,7 @@ impl Trader {
         self.state.has_stop_notice = false;
         self.session.log_on(now(), &mut connection.out);
         let (mut heard, mut sent, mut has_compared) = (Instant::now(), Instant::now(), false);
-        while !self.gives_up() {
+        while !self.gives_up(abort) {
             let owes = !self.state.is_logged_on
                 || !self.state.in_flight.is_empty()
                 || self.stopped_at.is_some();

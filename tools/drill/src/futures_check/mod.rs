@@ -8,7 +8,7 @@
 //! | `log` | what a node's log has about its accounts |
 //! | `violations` | the comparison of the two |
 
-mod log;
+pub(super) mod log;
 mod record;
 #[cfg(test)]
 mod tests;
@@ -17,14 +17,15 @@ mod violations;
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::thread::{self, JoinHandle};
+use std::thread;
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, Result, anyhow};
+use anyhow::{Context, Result};
 
 use crate::cluster::{DrillCluster, InterruptCheck};
 use crate::verdict::{Check, NO_COMPLETE_LOG, Verdict};
-pub(super) use log::FuturesLog;
+use crate::worker::Worker;
+use log::FuturesLog;
 use record::Record;
 use trader::{Control, Trader};
 
@@ -33,19 +34,8 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 const POLL_INTERVAL: Duration = Duration::from_millis(2);
 
 pub(super) enum FuturesCheck {
-    Running(TraderThread),
+    Running(Worker<Trader>, Arc<Control>),
     LeftOut(String),
-}
-
-pub(super) struct TraderThread {
-    thread: Option<JoinHandle<Trader>>,
-    control: Arc<Control>,
-}
-
-impl Drop for TraderThread {
-    fn drop(&mut self) {
-        self.control.stop.store(true, Ordering::Release);
-    }
 }
 
 /// The trader's record, or the reason why there was no trader.
@@ -62,14 +52,13 @@ impl FuturesCheck {
         let trader = trader.with_context(|| format!("cannot trade the contract {contract}"))?;
         let control = Arc::new(Control::default());
         let shared = Arc::clone(&control);
-        let thread = thread::Builder::new().name("futures-trader".to_owned());
-        let thread = Some(thread.spawn(move || trader.run(&shared))?);
-        Ok(FuturesCheck::Running(TraderThread { thread, control }))
+        let thread = Worker::spawn("futures-trader", move |stop| trader.run(&shared, &stop))?;
+        Ok(FuturesCheck::Running(thread, control))
     }
 
     /// Waits for a new round in which every request succeeds. If none comes, the trader ends, and the check fails.
     pub(super) fn wait_for_round(&self, interrupt_check: InterruptCheck<'_>) -> Result<()> {
-        let FuturesCheck::Running(TraderThread { thread: Some(thread), control }) = self else {
+        let FuturesCheck::Running(thread, control) = self else {
             return Ok(());
         };
         let (began, wanted) = (Instant::now(), control.round.load(Ordering::Acquire) + 1);
@@ -83,13 +72,12 @@ impl FuturesCheck {
 
     /// Stops the trader, and asks every node for its positions and wallets. The nodes must still run.
     pub(super) fn finish(self) -> Result<FuturesOutcome> {
-        let mut running = match self {
+        let thread = match self {
             FuturesCheck::LeftOut(reason) => return Ok(FuturesOutcome(Err(reason))),
-            FuturesCheck::Running(running) => running,
+            FuturesCheck::Running(thread, _) => thread,
         };
-        running.control.stop.store(true, Ordering::Release);
-        let trader = running.thread.take().and_then(|it| it.join().ok());
-        let trader = trader.ok_or_else(|| anyhow!("the futures trader panicked"))?;
+        thread.stop();
+        let trader = thread.join().context("the futures trader panicked")?;
         Ok(FuturesOutcome(Ok(trader.close()?)))
     }
 }

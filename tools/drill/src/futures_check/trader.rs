@@ -36,8 +36,7 @@ const FUNDED_ROUNDS_MAX: u64 = 500_000;
 
 /// Shared between the drill and the trader's thread.
 #[derive(Default)]
-pub(super) struct Control {
-    pub(super) stop: AtomicBool,
+pub(crate) struct Control {
     /// The drill has waited too long for a complete round.
     pub(super) is_stuck: AtomicBool,
     /// The number of the current round, and of the last one in which every request succeeded.
@@ -57,7 +56,7 @@ struct Contract {
     lot: Quantity,
 }
 
-pub(super) struct Trader {
+pub(crate) struct Trader {
     client: ClusterClient,
     venue: Venue,
     drill: String,
@@ -161,13 +160,13 @@ impl Trader {
         Ok(())
     }
 
-    pub(super) fn run(mut self, control: &Control) -> Trader {
+    pub(super) fn run(mut self, control: &Control, stop: &AtomicBool) -> Trader {
         for number in 2.. {
             if control.is_stuck.load(Ordering::Acquire) {
                 self.record.stuck =
                     Some(self.error.take().unwrap_or_else(|| "no response".to_owned()));
             }
-            if self.record.stuck.is_some() || control.stop.load(Ordering::Acquire) {
+            if self.record.stuck.is_some() || stop.load(Ordering::Acquire) {
                 break;
             }
             control.round.store(number, Ordering::Release);

@@ -8,9 +8,12 @@ use crate::traders::Load;
 use crate::verdict::Check;
 
 pub(super) fn document(report: &Report, enforce_targets: bool) -> String {
-    let missed = report.missed();
+    let conclusion = report.conclusion(enforce_targets);
     let document = json!({
-        "isPassed": report.has_passed() && (missed.is_empty() || !enforce_targets),
+        "isPassed": conclusion.is_passed(),
+        "conclusion": conclusion.line(&report.load),
+        "conditions": report.conditions.json(),
+        "powerFailureLimits": report.power_limits(),
         "isComplete": report.incompleteness().is_none(),
         "nodes": report.nodes,
         "seconds": report.seconds,
@@ -20,7 +23,7 @@ pub(super) fn document(report: &Report, enforce_targets: bool) -> String {
         "faults": report.rows.iter().map(fault).collect::<Vec<_>>(),
         "broken": report.all_violations(),
         "checks": report.checks.iter().map(check).collect::<Vec<_>>(),
-        "missed": missed,
+        "missed": report.all_missed(true),
         "leftOut": report.left_out,
     });
     format!("{document:#}\n")
@@ -59,6 +62,7 @@ fn fault(row: &Row) -> Value {
     let fields = json!({
         "fault": row.fault.title(),
         "runs": row.runs,
+        "recovery": row.recovery.json(),
         "firstAnswerUs": { "p50": p50, "p99": p99, "max": max },
         "aimUs": row.target.map(|aim| json!({ "p50": aim.p50_us, "p99": aim.p99_us })),
         "downtimeUs": row.downtime.total_us,

@@ -1,24 +1,24 @@
 //! The report as JUnit XML: a test case for each kind of fault, one for the logs, and one for each other check.
 
-use html_page::escaped;
+use html_page::junit::{Case, Status, Suite};
 
 use super::OrderCounts;
 use super::summary::{Report, milliseconds};
 use crate::verdict::{Check, Verdict};
 
 pub(super) fn suite(report: &Report, enforce_targets: bool) -> String {
-    let mut cases = vec![("logs".to_owned(), report.seconds * 1_000, report.violations.clone())];
+    let mut cases = vec![timed_case("logs", report.seconds * 1_000, &report.violations)];
     for row in &report.rows {
-        let mut failures = if enforce_targets { row.missed() } else { Vec::new() };
+        let mut failures = row.all_missed(enforce_targets);
         failures.extend(row.violations());
-        if !row.has_passed() {
+        if !row.has_kept_orders() {
             let OrderCounts { lost, twice, denied, .. } = row.counts;
             failures.push(format!("{lost} lost, {twice} twice, {denied} denied and executed"));
         }
-        cases.push((row.fault.title().to_owned(), row.first_us[2] / 1_000, failures));
+        cases.push(timed_case(row.fault.title(), row.first_us[2] / 1_000, &failures));
     }
     if let Some(reason) = report.incompleteness() {
-        cases.push(("all runs".to_owned(), 0, vec![reason]));
+        cases.push(Case::new("all runs", Status::Failed(reason)));
     }
     let slowest = report.rows.iter().map(|row| row.first_us[2]).max().unwrap_or(0);
     let mut summary = format!("slowest first answer: {} ms", milliseconds(slowest));
@@ -27,51 +27,26 @@ pub(super) fn suite(report: &Report, enforce_targets: bool) -> String {
     if let Some(shortfall) = report.load.shortfall() {
         summary += &format!("; {shortfall}");
         if enforce_targets {
-            cases.push(("load".to_owned(), 0, vec![shortfall]));
+            cases.push(Case::new("load", Status::Failed(shortfall)));
         }
     }
-    document("outcry drill failover", cases, &report.checks, &summary)
+    let recoveries = report.rows.iter().map(|row| row.recovery.line(row.fault.title()));
+    for line in recoveries.chain(report.left_out.iter().cloned()) {
+        summary += &format!("\n{line}");
+    }
+    cases.extend(report.checks.iter().map(case_of_check));
+    let facts = &report.facts();
+    Suite { command: "drill failover", facts, cases, output: summary, ..Suite::default() }
+        .to_string()
 }
 
-pub(crate) fn of_checks(name: &str, checks: &[Check], summary: &str) -> String {
-    document(name, Vec::new(), checks, summary)
+pub(crate) fn timed_case(name: &str, duration_ms: u64, failures: &[String]) -> Case {
+    Case { duration_ms: Some(duration_ms), ..Case::new(name, Status::of_failures(failures)) }
 }
 
-/// Each case has its name, its time in milliseconds, and its failures.
-fn document(
-    suite: &str,
-    mut cases: Vec<(String, u64, Vec<String>)>,
-    checks: &[Check],
-    summary: &str,
-) -> String {
-    let mut skipped = Vec::new();
-    for Check { name, verdict } in checks {
-        match verdict {
-            Verdict::LeftOut(reason) => skipped.push((name, escaped(reason))),
-            _ => cases.push(((*name).to_owned(), 0, verdict.failures().to_vec())),
-        }
+pub(crate) fn case_of_check(Check { name, verdict }: &Check) -> Case {
+    match verdict {
+        Verdict::LeftOut(reason) => Case::new(name, Status::Skipped(reason.clone())),
+        _ => Case::new(name, Status::of_failures(verdict.failures())),
     }
-    let failed = cases.iter().filter(|(_, _, failures)| !failures.is_empty()).count();
-    let mut text = format!(
-        "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n\
-         <testsuite name=\"{suite}\" tests=\"{}\" failures=\"{failed}\">\n",
-        cases.len() + skipped.len()
-    );
-    for (name, time_ms, failures) in cases {
-        // Seconds with three decimals.
-        let time = format!("{}.{:03}", time_ms / 1_000, time_ms % 1_000);
-        text += &format!("  <testcase name=\"{}\" time=\"{time}\"", escaped(&name));
-        if failures.is_empty() {
-            text += "/>\n";
-            continue;
-        }
-        let message = escaped(&failures.join("\n"));
-        text += &format!(">\n    <failure>{message}</failure>\n  </testcase>\n");
-    }
-    for (name, reason) in skipped {
-        text += &format!(
-            "  <testcase name=\"{name}\">\n    <skipped message=\"{reason}\"/>\n  </testcase>\n"
-        );
-    }
-    text + &format!("  <system-out>{}</system-out>\n</testsuite>\n", escaped(summary))
 }

@@ -1,6 +1,9 @@
 //! The report of a drill: a row for each kind of fault, and its output formats.
 
+mod charts;
+mod conclusion;
 mod counts;
+mod grid;
 pub(crate) mod html;
 pub(crate) mod json;
 pub(crate) mod junit;
@@ -15,9 +18,11 @@ mod timeline;
 use anyhow::Result;
 use cli_support::report_file::{ReportFile, ReportFormat};
 
+pub(crate) use conclusion::Conclusion;
 pub(crate) use counts::OrderCounts;
+pub(crate) use grid::{Grid, GridRow};
 pub(crate) use summary::{Report, milliseconds, percentile};
-pub(crate) use table::table;
+pub(crate) use table::{table, terminal_text};
 pub(crate) use timeline::Timeline;
 
 /// Writes the report to a file, in the file's format.

@@ -1,14 +1,17 @@
 //! Plants outages, losses and doubles in each kind of fault, and follows them from the orders and logs to the report.
 
 use std::ops::Range;
+use std::time::Duration;
 
 use clap::ValueEnum;
 
-use super::{Report, html, json, junit, table};
+use super::{Conclusion, Report, html, json, junit, table};
 use crate::check::check;
+use crate::conditions::{Conditions, NodeSettings};
 use crate::failover::{Outcome, Run};
 use crate::fault::Fault;
 use crate::ledger::Ledger;
+use crate::recovery::RecoveryTargets;
 use crate::requests::{Completion, OrderOutcome, Request, Requests};
 use crate::traders::Load;
 
@@ -64,6 +67,11 @@ impl Drill {
     }
 
     fn report(self, fault: Fault) -> Report {
+        self.judged(fault, "sync", RecoveryTargets::default())
+    }
+
+    fn judged(self, fault: Fault, durability: &str, targets: RecoveryTargets) -> Report {
+        let node = NodeSettings { durability: durability.to_owned(), ..NodeSettings::default() };
         let run = Run {
             fault,
             victim: 1,
@@ -86,6 +94,8 @@ impl Drill {
             damages: Vec::new(),
             commands: 0,
             checks: Vec::new(),
+            conditions: Conditions { nodes: vec![node; 3], ..Conditions::default() },
+            targets,
         };
         Report::of(&outcome, false)
     }
@@ -104,7 +114,10 @@ fn downtime_ms(report: &Report) -> [u64; 2] {
 fn a_drill_without_an_outage_has_no_downtime() {
     for report in each_fault(|| Drill::new([0; 3])) {
         assert_eq!(downtime_ms(&report), [0, 0]);
-        assert!(report.has_passed() && report.missed().is_empty(), "{report:?}");
+        assert!(
+            report.conclusion(false).is_passed() && report.all_missed(true).is_empty(),
+            "{report:?}"
+        );
     }
 }
 
@@ -128,8 +141,10 @@ fn an_outage_counts_however_late_it_comes_and_however_its_orders_end() {
             };
             for report in each_fault(planted) {
                 assert_eq!(downtime_ms(&report), [2_000, 2_300], "{:?}", report.rows[0].fault);
-                assert!(table(&report, false).contains(" 26.7 %"));
-                assert!(report.missed().iter().any(|line| line.contains("longest outage")));
+                assert!(html::page(&report, false).contains(">26.7 %"));
+                let misses_aim =
+                    report.all_missed(true).iter().any(|line| line.contains("longest outage"));
+                assert_eq!(misses_aim, report.rows[0].fault != Fault::Power);
             }
         }
     }
@@ -175,7 +190,7 @@ fn a_loss_a_double_and_a_false_rejection_each_fail_in_their_own_column() {
                     assert_eq!([counts.lost, counts.twice, counts.denied], expected);
                     let text = table(&report, false);
                     assert!(text.ends_with("failed: a guarantee was violated\n"), "{text}");
-                    assert_eq!(text.contains("rejected but executed"), counts.denied > 0);
+                    assert_eq!(text.contains("reported as not executed"), counts.denied > 0);
                 }
             }
         }
@@ -185,7 +200,11 @@ fn a_loss_a_double_and_a_false_rejection_each_fail_in_their_own_column() {
 #[test]
 fn orders_before_the_start_of_a_log_are_checked_in_another_log_or_are_unchecked() {
     for report in each_fault(|| Drill::new([3_000, 0, 5_000])) {
-        assert!(report.has_passed() && report.total.unchecked == 0, "{:?}", report.violations);
+        assert!(
+            report.conclusion(false).is_passed() && report.total.unchecked == 0,
+            "{:?}",
+            report.violations
+        );
     }
     let planted = || {
         let mut drill = Drill::new([3_000, 2_000, 5_000]);
@@ -198,10 +217,70 @@ fn orders_before_the_start_of_a_log_are_checked_in_another_log_or_are_unchecked(
             [total.unchecked, total.lost, total.executed, total.not_executed],
             [2_000, 0, 0, 0]
         );
-        assert!(!report.has_passed() && report.has_kept_guarantees());
+        assert!(!report.conclusion(false).is_passed() && report.has_kept_guarantees());
         assert!(table(&report, false).contains("\nincomplete: retention"));
         assert!(html::page(&report, false).contains(">Incomplete<"));
         assert!(json::document(&report, false).contains("\"isComplete\": false"));
         assert!(junit::suite(&report, false).contains("2000 unchecked orders"));
+    }
+}
+
+#[track_caller]
+fn assert_all_forms_agree(report: &Report, is_passed: bool) {
+    assert_eq!(report.conclusion(false).is_passed(), is_passed);
+    assert_eq!(table(report, false).contains("\npassed: "), is_passed);
+    assert_eq!(html::page(report, false).contains(">Passed<"), is_passed);
+    assert_eq!(json::document(report, false).contains("\"isPassed\": true"), is_passed);
+    assert_eq!(junit::suite(report, false).contains("failures=\"0\""), is_passed);
+}
+
+#[test]
+fn an_outage_beyond_the_rto_or_the_days_budget_fails() {
+    for (outages, rto_ms, is_passed) in [
+        ([1_000..9_000, 0..0], None, true),
+        ([1_000..9_700, 0..0], None, false),
+        ([1_000..5_500, 5_501..9_999], None, false),
+        ([1_000..5_500, 5_501..9_999], Some(4_600), true),
+        ([1_000..1_300, 0..0], Some(250), false),
+    ] {
+        let mut drill = Drill::new([0; 3]);
+        outages.into_iter().for_each(|outage| drill.hold(outage));
+        let targets = RecoveryTargets { rto: rto_ms.map(Duration::from_millis), rpo: None };
+        assert_all_forms_agree(&drill.judged(Fault::Kill, "sync", targets), is_passed);
+    }
+}
+
+#[test]
+fn the_rpo_allows_a_loss_only_in_a_power_failure_without_sync() {
+    let judged = |fault, durability, rpo_ms: Option<u64>| {
+        let mut drill = Drill::new([0; 3]);
+        (0..3).for_each(|node| drill.write_log(node, 0, |number| !(920..1_000).contains(&number)));
+        drill.judged(
+            fault,
+            durability,
+            RecoveryTargets { rto: None, rpo: rpo_ms.map(Duration::from_millis) },
+        )
+    };
+    let within = judged(Fault::Power, "async", Some(80));
+    assert_all_forms_agree(&within, true);
+    assert_eq!(within.rows[0].recovery.cells()[2..5], ["80", "79.8 ms", "80.0 ms"]);
+    for (report, conclusion) in [
+        (judged(Fault::Power, "async", None), Conclusion::MissedTarget),
+        (judged(Fault::Power, "async", Some(79)), Conclusion::MissedTarget),
+        (judged(Fault::Power, "sync", Some(80)), Conclusion::Violated),
+        (judged(Fault::Kill, "async", Some(80)), Conclusion::Violated),
+    ] {
+        assert_eq!(report.conclusion(false), conclusion);
+        assert_all_forms_agree(&report, false);
+    }
+}
+
+#[test]
+fn only_sync_meets_an_rpo_of_zero_even_if_nothing_was_lost() {
+    for (durability, is_passed) in [("sync", true), ("async", false)] {
+        let report =
+            Drill::new([0; 3]).judged(Fault::Power, durability, RecoveryTargets::default());
+        assert_eq!(report.total.lost, 0);
+        assert_all_forms_agree(&report, is_passed);
     }
 }

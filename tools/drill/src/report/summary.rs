@@ -3,19 +3,22 @@
 use std::ops::Range;
 
 use cli_support::text::count;
+use html_page::Fact;
 
+use super::conclusion::Conclusion;
 use super::counts::{OrderCounts, backlog_us};
 use super::timeline::Timeline;
 use crate::check::{Difference, Finding};
+use crate::conditions::Conditions;
 use crate::failover::{Outcome, Run};
 use crate::fault::{FailoverTarget, Fault};
 use crate::outages::{Downtime, Outages};
+use crate::power;
+use crate::recovery::{DOWNTIME_BUDGET_US, Loss, Recovery, time_text};
 use crate::requests::{Completion, Request};
 use crate::traders::Load;
 use crate::verdict::Check;
 
-/// The downtime per day that an availability of 99.99 % allows.
-const DOWNTIME_BUDGET_US: u64 = 8_640_000;
 /// New responses must arrive within this time after a fault has ended.
 const RETURN_US_MAX: u64 = 2_000_000;
 /// The longest wait for a response from a node that is up.
@@ -31,6 +34,7 @@ const NAMED_ORDERS_MAX: usize = 10;
 
 #[derive(Debug, Clone)]
 pub(crate) struct Report {
+    pub(crate) conditions: Conditions,
     pub(crate) nodes: usize,
     pub(crate) seconds: u64,
     pub(crate) load: Load,
@@ -46,6 +50,8 @@ pub(crate) struct Report {
     pub(crate) checks: Vec<Check>,
     /// A signal has ended the drill before all its runs were made.
     pub(crate) is_interrupted: bool,
+    /// A fault that was requested by name is left out.
+    pub(crate) lacks_named_fault: bool,
 }
 
 /// All runs of one kind of fault. Times are microseconds.
@@ -58,6 +64,9 @@ pub(crate) struct Row {
     pub(crate) target: Option<FailoverTarget>,
     /// The longest outage of all runs, and the highest sum of one run's outages.
     pub(crate) downtime: Downtime,
+    pub(crate) recovery: Recovery,
+    /// Without `--rto`, the outages of a run must also stay within the daily budget together.
+    has_budget: bool,
     /// Whether another node could have served the clients.
     is_cluster: bool,
     /// The orders that were sent since the end of the row before it. The last row also has all later ones.
@@ -94,8 +103,9 @@ impl Report {
             began_us = ended_us;
         }
         let mut violations = Vec::new();
+        let is_unexcused = |finding: &&Finding| losing_run(finding, outcome).is_none();
         for what in [Difference::Lost, Difference::Twice, Difference::Denied] {
-            violations.extend(describe(findings, what));
+            violations.extend(describe(findings.iter().filter(is_unexcused), what));
         }
         violations.extend(outcome.damages.iter().cloned());
         violations.extend(rows.iter().flat_map(Row::violations));
@@ -104,6 +114,7 @@ impl Report {
             format!("{}: no order was in flight at that node; raise --load", row.fault.title())
         });
         Report {
+            conditions: outcome.conditions.clone(),
             nodes: outcome.roles.len(),
             seconds: requests
                 .iter()
@@ -117,18 +128,44 @@ impl Report {
             violations,
             checks: outcome.checks.clone(),
             is_interrupted: false,
+            lacks_named_fault: false,
         }
     }
 
-    /// Whether the drill is complete, and no guarantee was violated.
-    pub(crate) fn has_passed(&self) -> bool {
-        self.incompleteness().is_none() && self.has_kept_guarantees()
+    pub(crate) fn conclusion(&self, enforce_targets: bool) -> Conclusion {
+        if !self.has_kept_guarantees() {
+            Conclusion::Violated
+        } else if !self.all_missed(enforce_targets).is_empty() {
+            Conclusion::MissedTarget
+        } else if let Some(reason) = self.incompleteness() {
+            Conclusion::Incomplete(reason)
+        } else if self.total.lost > 0 {
+            Conclusion::Passed("orders were lost within the RPO, and every target was met")
+        } else {
+            Conclusion::Passed(
+                "no acknowledged order is missing, none was executed twice, and every target was met",
+            )
+        }
+    }
+
+    /// What was tested, for a report that is filed.
+    pub(crate) fn facts(&self) -> Vec<Fact> {
+        let mut facts = self.conditions.facts(Some(&self.load));
+        facts.extend(self.power_limits().map(|limits| Fact::new("Power failure", limits)));
+        facts
+    }
+
+    pub(crate) fn power_limits(&self) -> Option<&'static str> {
+        self.rows.iter().any(|row| row.fault == Fault::Power).then_some(power::LIMITS)
     }
 
     /// The reason why a drill without a violation proves less than it should.
     pub(crate) fn incompleteness(&self) -> Option<String> {
         if self.is_interrupted {
             return Some("the drill was interrupted".to_owned());
+        }
+        if self.lacks_named_fault {
+            return Some("a requested fault was left out".to_owned());
         }
         let unchecked @ 1.. = self.total.unchecked else { return None };
         Some(format!(
@@ -152,14 +189,54 @@ impl Report {
         self.violations.iter().chain(of_checks).cloned().collect()
     }
 
-    pub(crate) fn missed(&self) -> Vec<String> {
-        self.load.shortfall().into_iter().chain(self.rows.iter().flat_map(Row::missed)).collect()
+    /// One sentence for each missed target. Those of `--aims` count only if they are enforced.
+    pub(crate) fn all_missed(&self, enforce_targets: bool) -> Vec<String> {
+        let shortfall = self.load.shortfall().filter(|_| enforce_targets);
+        let of_rows = self.rows.iter().flat_map(|row| row.all_missed(enforce_targets));
+        shortfall.into_iter().chain(of_rows).collect()
     }
 }
 
+/// The power failure that has lost this order, if the nodes' durability allows that. It may be the order of an earlier row.
+fn losing_run<'a>(finding: &Finding, outcome: &'a Outcome) -> Option<&'a Run> {
+    if finding.what != Difference::Lost || outcome.conditions.is_synced() {
+        return None;
+    }
+    let request = outcome.requests.get(finding.number);
+    // An order without a response was acknowledged later, by a query.
+    let is_next = |run: &&Run| request.ended_us < run.healed_us;
+    outcome.runs.iter().filter(|run| run.fault == Fault::Power).find(is_next)
+}
+
+/// The lost orders of all these runs, and the longest span of one. `numbers` are the orders of their row.
+fn loss_of(runs: &[Run], numbers: &Range<usize>, outcome: &Outcome) -> Loss {
+    let mut lost_by_run = vec![Vec::new(); runs.len()];
+    for finding in outcome.findings.iter().filter(|finding| finding.what == Difference::Lost) {
+        let request = outcome.requests.get(finding.number);
+        let index = match losing_run(finding, outcome) {
+            Some(losing) => runs.iter().position(|run| run.signal_us == losing.signal_us),
+            None if numbers.contains(&finding.number) => {
+                let earlier_runs = runs.partition_point(|run| run.ended_us <= request.sent_us);
+                Some(earlier_runs.min(runs.len() - 1))
+            }
+            None => None,
+        };
+        if let Some(index) = index {
+            lost_by_run[index].push(request);
+        }
+    }
+    let mut total = Loss::default();
+    for (run, lost) in runs.iter().zip(lost_by_run) {
+        let loss = Loss::of(lost.into_iter(), run.signal_us);
+        total.orders += loss.orders;
+        total.span_us = total.span_us.max(loss.span_us);
+    }
+    total
+}
+
 /// A sentence for each of the first orders with this violation, and one for the rest.
-fn describe(findings: &[Finding], what: Difference) -> Vec<String> {
-    let mut found = findings.iter().filter(|finding| finding.what == what);
+fn describe<'a>(findings: impl Iterator<Item = &'a Finding>, what: Difference) -> Vec<String> {
+    let mut found = findings.filter(|finding| finding.what == what);
     let sentence = |Finding { number, node, .. }: &Finding| {
         format!("order {number} {} in the log of node {node}", what.as_str())
     };
@@ -179,7 +256,7 @@ impl Row {
         outages: &Outages,
         is_busy: bool,
     ) -> Row {
-        let Outcome { requests, findings, roles, .. } = outcome;
+        let Outcome { requests, findings, roles, targets, .. } = outcome;
         let fault = runs[0].fault;
         let mut firsts: Vec<u64> = runs.iter().map(|run| run.first_us).collect();
         firsts.sort_unstable();
@@ -190,13 +267,23 @@ impl Row {
                 && numbers.contains(&finding.number)
                 && requests.get(finding.number).completion == Completion::Closed
         };
+        let may_lose_orders = fault == Fault::Power && !outcome.conditions.is_synced();
+        let rpo_us = if may_lose_orders { targets.rpo_us().unwrap_or(0) } else { 0 };
         let mut row = Row {
             fault,
             runs: runs.len() as u64,
             first_us: [50, 99, 100].map(|percent| percentile(&firsts, percent)),
             target: if roles.len() > 1 { fault.target(is_busy) } else { None },
             downtime: Downtime::default(),
-            is_cluster: roles.len() > 1,
+            recovery: Recovery {
+                outage_us: None,
+                rto_us: targets.rto_us(),
+                loss: loss_of(runs, &numbers, outcome),
+                rpo_us: Some(rpo_us),
+                may_lose_orders,
+            },
+            has_budget: targets.rto.is_none(),
+            is_cluster: roles.len() > 1 && fault != Fault::Power,
             dropped_responses: findings.iter().filter(is_dropped).count() as u64,
             counts: OrderCounts::of(numbers, requests, findings),
             backlog_us: runs.iter().all(|run| run.has_caught_up).then_some(0),
@@ -225,6 +312,8 @@ impl Row {
                 backlog_us(run.signal_us..run.signal_us + run.first_us, numbers, requests);
             row.backlog_us = row.backlog_us.map(|longest| longest.max(backlog_us));
         }
+        row.recovery.outage_us = Some(row.downtime.longest_us);
+        row.counts.lost = row.recovery.loss.orders;
         if let Some(run) = runs.iter().max_by_key(|run| downtime(run).total_us) {
             row.slowest = Timeline::around(
                 run.signal_us..run.healed_us,
@@ -232,14 +321,15 @@ impl Row {
                 requests,
                 roles,
             );
-            row.slowest.victim = if fault.restarts_all() { 0 } else { run.victim };
+            row.slowest.victim = if fault.hits_all() { 0 } else { run.victim };
         }
         row
     }
 
     fn add_wait(&mut self, request: &Request, run: &Run) {
         let waited_us = request.ended_us.saturating_sub(request.sent_us);
-        let is_hit = usize::from(request.node) == run.victim && !run.fault.restarts_all();
+        let is_victim = usize::from(request.node) == run.victim && !run.fault.restarts_all();
+        let is_hit = is_victim || run.fault == Fault::Power;
         if is_hit && run.fault.leaves_it_alive() {
             self.cut_off_us = self.cut_off_us.max(waited_us);
         } else if !is_hit {
@@ -247,8 +337,24 @@ impl Row {
         }
     }
 
-    /// One sentence for each missed target.
-    pub(crate) fn missed(&self) -> Vec<String> {
+    /// One sentence for each missed target. Those of `--aims` count only if they are enforced.
+    pub(crate) fn all_missed(&self, enforce_targets: bool) -> Vec<String> {
+        let title = self.fault.title();
+        let mut missed = self.recovery.missed(title);
+        if self.has_budget && missed.is_empty() && self.downtime.total_us > DOWNTIME_BUDGET_US {
+            missed.push(format!(
+                "{title}: the outages of one run lasted {} together; a day's budget is {}",
+                time_text(self.downtime.total_us),
+                time_text(DOWNTIME_BUDGET_US)
+            ));
+        }
+        if enforce_targets {
+            missed.extend(self.missed_aims());
+        }
+        missed
+    }
+
+    fn missed_aims(&self) -> Vec<String> {
         let mut missed = Vec::new();
         let title = self.fault.title();
         let mut check = |what: &str, is_us: u64, max_us: u64| {
@@ -296,9 +402,11 @@ impl Row {
         violations
     }
 
-    /// No order was lost, executed twice, or executed after its rejection.
-    pub(crate) const fn has_passed(&self) -> bool {
-        self.counts.lost == 0 && self.counts.twice == 0 && self.counts.denied == 0
+    /// No order was lost against a guarantee, executed twice, or executed after its rejection.
+    pub(crate) const fn has_kept_orders(&self) -> bool {
+        (self.recovery.may_lose_orders || self.counts.lost == 0)
+            && self.counts.twice == 0
+            && self.counts.denied == 0
     }
 
     /// The downtime as a share of the daily downtime budget of 8.64 s, in tenths of a percent.

@@ -1,116 +1,89 @@
-//! The text table that is printed at the end of a drill.
+//! The table of results, and the text around it that is printed at the end of a drill.
 
-use cli_support::text::count;
+use html_page::Fact;
 
-use super::summary::{Report, Row, milliseconds};
+use super::grid::{Grid, GridRow};
+use super::summary::{Report, Row};
 use crate::fault::FailoverTarget;
+use crate::recovery::time_text;
 use crate::verdict::{Check, Verdict};
 
-/// A column: heading, width, and the text of its cells.
-type Column = (&'static str, usize, fn(&Row) -> String);
+/// A heading, and the text of its cells.
+pub(super) type Column = (&'static str, fn(&Row) -> String);
 
-const P99_HEADING: &str = "p99 ms";
-const TARGET_HEADING: &str = "target ms";
-const DENIED_HEADING: &str = "rejected but executed";
-const UNCHECKED_HEADING: &str = "unchecked";
-const COLUMNS: [Column; 14] = [
-    ("runs", 6, |row| row.runs.to_string()),
-    ("p50 ms", 9, |row| milliseconds(row.first_us[0])),
-    (P99_HEADING, 9, |row| milliseconds(row.first_us[1])),
-    ("max ms", 9, |row| milliseconds(row.first_us[2])),
-    (TARGET_HEADING, 11, |row| {
-        let target = |it: FailoverTarget| format!("{}/{}", it.p50_us / 1_000, it.p99_us / 1_000);
-        row.target.map_or_else(|| "-".to_owned(), target)
-    }),
-    ("lost", 8, |row| row.counts.lost.to_string()),
-    ("twice", 7, |row| row.counts.twice.to_string()),
-    (DENIED_HEADING, 23, |row| row.counts.denied.to_string()),
-    (UNCHECKED_HEADING, 11, |row| row.counts.unchecked.to_string()),
-    ("no response", 13, |row| row.counts.unknown.to_string()),
-    ("but executed", 14, |row| row.counts.executed.to_string()),
-    ("elections", 11, |row| row.elections.to_string()),
-    ("downtime ms", 13, |row| milliseconds(row.downtime.total_us)),
-    ("downtime budget", 17, |row| {
-        format!("{}.{} %", row.budget_share() / 10, row.budget_share() % 10)
-    }),
-];
-
-const CLIENT_COLUMNS: [Column; 7] = [
-    ("orders", 10, |row| row.counts.orders.to_string()),
-    ("rejected", 10, |row| row.counts.rejected().to_string()),
-    ("latency p50 ms", 16, |row| milliseconds(row.counts.latency_us[0])),
-    ("p99 ms", 10, |row| milliseconds(row.counts.latency_us[1])),
-    ("max ms", 10, |row| milliseconds(row.counts.latency_us[2])),
-    ("backlog ms", 14, |row| {
-        row.backlog_us.map_or_else(|| "not answered".to_owned(), milliseconds)
-    }),
-    ("node ready ms", 15, |row| row.ready_us.map_or_else(|| "-".to_owned(), milliseconds)),
-];
-
-fn format_rows(heading: &str, columns: &[Column], rows: &[Row]) -> String {
-    let mut text = format!("{heading:<20}");
-    columns.iter().for_each(|(name, width, _)| text += &format!("{name:>width$}"));
-    for row in rows {
-        text += &format!("\n{:<20}", row.fault.title());
-        // The space keeps a long number apart from the one before it.
-        columns
-            .iter()
-            .for_each(|(_, width, value)| text += &format!(" {:>1$}", value(row), width - 1));
-    }
-    text + "\n\n"
-}
+const RUNS: Column = ("Runs", |row| row.runs.to_string());
+const MEDIAN: Column = ("Median failover", |row| time_text(row.first_us[0]));
+const P99: Column = ("p99 failover", |row| time_text(row.first_us[1]));
+const AIM: Column = ("Aim, median / p99", |row| {
+    let text = |aim: FailoverTarget| format!("{} / {} ms", aim.p50_us / 1_000, aim.p99_us / 1_000);
+    row.target.map_or_else(|| "none".to_owned(), text)
+});
 
 pub(crate) fn table(report: &Report, enforce_targets: bool) -> String {
-    let Report { nodes, seconds, load, total, commands, rows, left_out, checks, .. } = report;
-    let mut columns = COLUMNS.to_vec();
-    columns.retain(|(name, ..)| enforce_targets || *name != TARGET_HEADING);
-    columns.retain(|(name, ..)| enforce_targets || report.has_p99() || *name != P99_HEADING);
-    columns.retain(|(name, ..)| total.denied > 0 || *name != DENIED_HEADING);
-    columns.retain(|(name, ..)| total.unchecked > 0 || *name != UNCHECKED_HEADING);
-    let mut text = format_rows("what happened", &columns, rows);
-    text += &format_rows("what clients saw", &CLIENT_COLUMNS, rows);
-    text += &format!(
-        "{} orders in {seconds} s on {} and {}, {commands} commands in every log.\n\
-         p50 and max in the first table: from the fault to the first new response.\n\
-         downtime: all times of the worst run in which no node served an order. The budget of 99.99 % is 8.64 s a day.\n\
-         backlog: from the fault until the waiting orders were answered, and no response was 100 ms late.\n",
-        total.orders,
-        count(*nodes, "node"),
-        count(load.symbols, "symbol"),
-    );
-    if total.unknown > 0 {
-        text += &format!(
-            "no response: the traders sent none of these orders again. Executed: {}. Not executed: {}.\n",
-            total.executed, total.not_executed,
-        );
+    let mut notes = report.left_out.clone();
+    for Check { name, verdict } in &report.checks {
+        if let Verdict::LeftOut(reason) = verdict {
+            notes.push(format!("the check of {name} is left out: {reason}"));
+        }
     }
-    if total.rejected() > 0 {
-        text += &format!("rejected: {}.\n", total.rejections_text());
+    let failures = report.all_violations().into_iter().chain(report.all_missed(enforce_targets));
+    notes.extend(failures.map(|line| format!("! {line}")));
+    let facts = report.conditions.facts(Some(&report.load));
+    let verdict = report.conclusion(enforce_targets).line(&report.load);
+    terminal_text(&facts, &results(report, enforce_targets), &notes, &verdict)
+}
+
+/// What a drill prints. The verdict is last, where a script finds it.
+pub(crate) fn terminal_text(
+    facts: &[Fact],
+    results: &Grid,
+    notes: &[String],
+    verdict: &str,
+) -> String {
+    let mut text = String::new();
+    for fact in facts.iter().filter(|fact| ["Nodes", "Load"].contains(&fact.name)) {
+        text += &format!("{}: {}\n", fact.name, fact.text);
     }
-    left_out.iter().for_each(|line| text += &format!("{line}\n"));
-    for Check { name, verdict } in checks {
-        text += &match verdict {
-            Verdict::Failed(_) => format!("check of {name}: failed\n"),
-            Verdict::Passed(detail) | Verdict::LeftOut(detail) => {
-                format!("check of {name}: {}: {detail}\n", verdict.as_str())
-            }
-        };
+    text += &format!("\n{}\n", results.text());
+    for note in notes {
+        text += &format!("{note}\n");
     }
-    let missed = if enforce_targets { report.missed() } else { Vec::new() };
-    for line in report.all_violations().iter().chain(&missed) {
-        text += &format!("! {line}\n");
+    format!("{text}{verdict}\n")
+}
+
+/// Each fault's outage and loss beside their targets.
+pub(super) fn results(report: &Report, enforce_targets: bool) -> Grid {
+    let mut columns = vec![RUNS, MEDIAN];
+    if enforce_targets || report.has_p99() {
+        columns.push(P99);
     }
-    let result = if !report.has_kept_guarantees() {
-        "failed: a guarantee was violated".to_owned()
-    } else if let Some(reason) = report.incompleteness() {
-        format!("incomplete: {reason}; what was checked violated no guarantee")
-    } else if missed.is_empty() {
-        "passed: no acknowledged order is missing, none was executed twice".to_owned()
-    } else {
-        "failed: nothing was lost, but it took too long".to_owned()
+    if enforce_targets {
+        columns.push(AIM);
+    }
+    let recoveries = report.rows.iter().map(|row| &row.recovery);
+    grid(report, &columns, enforce_targets).with_recoveries(recoveries)
+}
+
+pub(super) fn grid(report: &Report, columns: &[Column], enforce_targets: bool) -> Grid {
+    let row = |row: &Row| GridRow {
+        title: row.fault.title(),
+        mark: mark(row, enforce_targets),
+        cells: columns.iter().map(|(_, cell)| cell(row)).collect(),
     };
-    match load.shortfall() {
-        Some(shortfall) => format!("{text}{result}; {shortfall}\n"),
-        None => format!("{text}{result}\n"),
+    Grid {
+        headings: ["Fault"].into_iter().chain(columns.iter().map(|(name, _)| *name)).collect(),
+        rows: report.rows.iter().map(row).collect(),
+    }
+}
+
+fn mark(row: &Row, enforce_targets: bool) -> &'static str {
+    if !row.has_kept_orders() || !row.violations().is_empty() {
+        "bad"
+    } else if !row.all_missed(enforce_targets).is_empty() {
+        "late"
+    } else if row.counts.unchecked > 0 {
+        "plain"
+    } else {
+        "good"
     }
 }

@@ -1,8 +1,12 @@
 //! Tests of every report format on one small outcome.
 
+use std::time::Duration;
+
 use super::super::check::{Difference, Finding};
+use super::super::conditions::{Conditions, NodeSettings};
 use super::super::failover::{Outcome, Run};
 use super::super::fault::Fault;
+use super::super::recovery::RecoveryTargets;
 use super::super::requests::{Completion, OrderOutcome, Request, Requests};
 use super::super::roles::Role;
 use super::super::traders::Load;
@@ -54,6 +58,9 @@ fn outcome() -> Outcome {
         damages: Vec::new(),
         commands: 99,
         checks: Vec::new(),
+        conditions: Conditions::default(),
+        // With so few orders, the time between the kills counts as an outage.
+        targets: RecoveryTargets { rto: Some(Duration::from_secs(60)), rpo: None },
     }
 }
 
@@ -67,12 +74,15 @@ fn a_row_shows_what_became_of_the_orders_of_its_runs() {
     assert_eq!(row.counts.latency_us.map(|us| us / 100_000), [0, 11, 11]);
     assert_eq!(row.first_us, [4_123, 70_000, 70_000]);
     assert_eq!(row.wait_us, 1_100_000);
-    assert!(report.has_passed());
-    let missed = report.missed();
+    assert!(report.conclusion(false).is_passed());
+    let missed = report.all_missed(true);
     assert_eq!(missed.len(), 3, "{missed:?}");
     assert!(missed[0].contains("70.0 ms; the target is 60.0 ms"), "{missed:?}");
     assert!(missed[2].contains("1100.0 ms; the target is 1000.0 ms"), "{missed:?}");
-    assert!(table(&report, false).contains("passed") && table(&report, true).contains("too long"));
+    assert!(
+        table(&report, false).contains("passed")
+            && table(&report, true).contains("a target was missed")
+    );
     let slowest = &row.slowest;
     assert_eq!((slowest.signal_bar, slowest.healed_bar, slowest.victim), (20, 50, 1));
     assert_eq!(slowest.responses[2][130], 1);
@@ -85,10 +95,10 @@ fn text_and_html_show_targets_only_if_they_are_enforced() {
     let report = Report::of(&outcome(), false);
     for is_enforced in [false, true] {
         let (text, page) = (table(&report, is_enforced), html::page(&report, is_enforced));
-        for part in ["target ms", "the target is"] {
+        for part in ["Aim, median", "the target is"] {
             assert_eq!(text.contains(part), is_enforced, "{part}");
         }
-        for part in ["Target, median", "Missed targets", "state late", "a target was missed"] {
+        for part in ["Aim, median", "Missed targets", "state late", "A target was missed"] {
             assert_eq!(page.contains(part), is_enforced, "{part}");
         }
         assert!(json::document(&report, is_enforced).contains("aimUs"));
@@ -103,7 +113,8 @@ fn a_lost_order_fails_every_form_and_no_text_becomes_markup() {
     let report = Report::of(&outcome, false);
     assert_eq!(report.rows[0].counts.lost, 1);
     assert!(
-        !report.has_passed() && table(&report, false).contains("failed: a guarantee was violated")
+        !report.conclusion(false).is_passed()
+            && table(&report, false).contains("failed: a guarantee was violated")
     );
     let document: serde_json::Value =
         serde_json::from_str(&json::document(&report, false)).unwrap();
@@ -120,7 +131,7 @@ fn a_lost_order_fails_every_form_and_no_text_becomes_markup() {
 #[test]
 fn an_interrupted_drill_passes_in_no_form() {
     let report = Report { is_interrupted: true, ..Report::of(&outcome(), false) };
-    assert!(!report.has_passed());
+    assert!(!report.conclusion(false).is_passed());
     let text = table(&report, false);
     assert!(text.contains("\nincomplete: ") && !text.contains("passed"), "{text}");
     let page = html::page(&report, false);
@@ -135,38 +146,34 @@ fn an_interrupted_drill_passes_in_no_form() {
 fn every_form_tells_a_passed_check_from_a_failed_one_and_from_one_that_did_not_run() {
     for (verdict, result, junit_tag) in [
         (Verdict::Passed("<seen>".to_owned()), "passed", None),
-        (Verdict::Failed(vec!["<seen>".to_owned()]), "failed", Some("<failure>")),
+        (Verdict::Failed(vec!["<seen>".to_owned()]), "failed", Some("<failure ")),
         (Verdict::LeftOut("<seen>".to_owned()), "left out", Some("<skipped ")),
     ] {
         let checks = vec![Check { name: "ITCH feed", verdict }];
         let report = Report::of(&Outcome { checks, ..outcome() }, false);
-        assert_eq!(report.has_passed(), result != "failed");
+        assert_eq!(report.conclusion(false).is_passed(), result != "failed");
         let (text, page) = (table(&report, false), html::page(&report, false));
-        assert!(
-            text.contains(&format!("ITCH feed: {result}")) && text.contains("<seen>"),
-            "{text}"
-        );
+        assert_eq!(text.contains("<seen>"), result != "passed", "{text}");
         assert!(page.contains(&format!("ITCH feed: {result}")) && page.contains("&lt;seen&gt;"));
         let document: serde_json::Value =
             serde_json::from_str(&json::document(&report, false)).unwrap();
         assert_eq!(document["checks"][0]["result"], result);
         assert_eq!(document["isPassed"], result != "failed");
         let suite = junit::suite(&report, false);
-        assert_eq!(["<failure>", "<skipped "].into_iter().find(|it| suite.contains(it)), junit_tag);
+        assert_eq!(["<failure ", "<skipped "].into_iter().find(|it| suite.contains(it)), junit_tag);
     }
 }
 
 #[test]
-fn the_timeline_of_a_long_fault_shows_its_end_on_an_axis_in_seconds() {
+fn the_timeline_of_a_long_fault_shows_its_end() {
     let mut outcome = outcome();
-    assert!(html::page(&Report::of(&outcome, false), false).contains(">500 ms</span>"));
     let (healed_us, ended_us) = (20_000_000, 20_100_000);
     outcome.runs =
         vec![Run { fault: Fault::LongPartition, healed_us, ended_us, ..run(1, 130_000) }];
     let report = Report::of(&outcome, false);
     let picture = &report.rows[0].slowest;
     assert_eq!((picture.bar_us, picture.signal_bar, picture.healed_bar), (60_000, 4, 170));
-    assert!(html::page(&report, false).contains(">8 s</span>"));
+    assert!(html::page(&report, false).contains(r#"data-shaded="[0,9960]""#));
 }
 
 #[test]
@@ -174,7 +181,7 @@ fn a_clock_that_moves_log_time_by_more_than_two_seconds_fails_the_drill() {
     for (ahead_ms, failures) in [(2_000, 0), (2_001, 2)] {
         let runs = vec![Run { fault: Fault::Clock, ahead_ms, ..run(1, 4_000) }];
         let report = Report::of(&Outcome { runs, ..outcome() }, false);
-        assert_eq!(report.has_passed(), failures == 0);
+        assert_eq!(report.conclusion(false).is_passed(), failures == 0);
         assert!(junit::suite(&report, false).contains(&format!("failures=\"{failures}\"")));
     }
 }
@@ -201,7 +208,10 @@ fn an_executed_order_without_a_response_fails_only_a_planned_stop() {
         [(Fault::Kill, true), (Fault::RollingRestart, false), (Fault::Encryption, false)]
     {
         let runs = vec![Run { fault, ..run(1, 4_000) }];
-        assert_eq!(Report::of(&Outcome { runs, ..outcome() }, false).has_passed(), has_passed);
+        assert_eq!(
+            Report::of(&Outcome { runs, ..outcome() }, false).conclusion(false).is_passed(),
+            has_passed
+        );
     }
 }
 
@@ -216,12 +226,38 @@ fn a_load_that_was_not_reached_is_in_every_verdict_and_is_a_missed_target() {
     };
     let report = Report::of(&Outcome { load, runs: vec![run(1, 4_000)], ..outcome() }, false);
     let shortfall = "the load was only 2000 orders a second, not 43000";
-    assert_eq!(report.missed()[0], shortfall);
+    assert_eq!(report.all_missed(true)[0], shortfall);
     let paused = Load { is_on_schedule: true, paused_seconds: 7, ..load };
     assert!(paused.shortfall().unwrap().contains("paused for 7 s"));
     assert!(table(&report, false).lines().last().unwrap().contains(shortfall));
     assert!(html::page(&report, false).contains(&format!("{shortfall}.</h1>")));
     assert!(html::page(&report, true).contains(">Failed<"));
-    assert!(junit::suite(&report, true).contains(&format!("<failure>{shortfall}")));
+    assert!(junit::suite(&report, true).contains(&format!("<failure message=\"{shortfall}")));
     assert!(json::document(&report, true).contains("\"isPassed\": false"));
+}
+
+#[test]
+fn every_form_says_what_was_tested() {
+    let node = |version: &str| NodeSettings {
+        version: version.to_owned(),
+        durability: "async".to_owned(),
+        ..NodeSettings::default()
+    };
+    let conditions = Conditions {
+        date: "2026-01-31T12:00:00Z".to_owned(),
+        machine: "host1".to_owned(),
+        nodes: vec![node("0.1.0"), node("0.2.0")],
+        settings: vec!["log.archive=true".to_owned()],
+        ..Conditions::default()
+    };
+    let runs = vec![Run { fault: Fault::Power, ..run(1, 4_000) }];
+    let report = Report::of(&Outcome { conditions, runs, ..outcome() }, false);
+    for form in [html::page, json::document, junit::suite] {
+        let text = form(&report, false);
+        for fact in
+            ["2026-01-31", "host1", "0.1.0", "0.2.0", "async", "log.archive=true", "own cache"]
+        {
+            assert!(text.contains(fact), "{fact}: {text}");
+        }
+    }
 }

@@ -84,7 +84,7 @@ pub(super) struct Evidence {
 
 /// The lost orders besides those that the rows of the report count.
 #[derive(Debug, Default)]
-pub(super) struct Loss {
+pub(super) struct ListedLoss {
     /// Listed as lost, although no trader got a response that accepted them.
     pub(super) unacknowledged: usize,
     /// From the last command that the standby had to the last order of the lost site.
@@ -112,13 +112,13 @@ impl Evidence {
         only_old.chain(self.with(Difference::Lost)).collect()
     }
 
-    pub(super) fn loss(&self, disaster: &Takeover) -> Loss {
+    pub(super) fn loss(&self, disaster: &Takeover) -> ListedLoss {
         let missing = self.with(Difference::Lost);
         let is_missing =
             |order: &&LostOrder| self.key_of(order).is_some_and(|key| missing.contains(&key));
         let times = self.lost.orders.iter().filter(is_missing).map(|order| order.time_ms);
         let last_ms = times.filter(|time_ms| *time_ms <= disaster.requested_ms).max().unwrap_or(0);
-        Loss {
+        ListedLoss {
             unacknowledged: self.missing().len() - missing.len(),
             span_ms: last_ms.saturating_sub(disaster.complete_until_ms),
         }

@@ -11,20 +11,23 @@ use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use anyhow::{Context, Result, ensure};
 use cli_support::Signals;
+use cli_support::report_file::ReportFile;
 use load::failover::FailoverOptions;
 use serde_json::{Value, json};
 
 use crate::check::check;
 use crate::cluster::{Layout, ManagedCluster, NodeAction, StartNodes};
 use crate::cluster_client::ClusterClient;
+use crate::conditions::Conditions;
 use crate::injector::interrupt_check;
 use crate::ledger::Ledger;
 use crate::links::Rule;
 use crate::options::DrillStandby;
+use crate::recovery::RecoveryTargets;
 use crate::scratch::Scratch;
 use crate::traders::{self, Traders};
 use checks::{Evidence, LostFile, Takeover};
-use report::Report;
+use report::{Measurements, Report};
 
 /// The time of undisturbed trading before each takeover.
 const CALM: Duration = Duration::from_secs(2);
@@ -35,24 +38,35 @@ const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// The node of the first site that becomes the standby, and then the primary again.
 const RETURNING: usize = 1;
 
-/// Returns false if a guarantee was violated.
+/// Returns false if a guarantee was violated, or a target was missed.
 pub fn standby(
     args: &DrillStandby,
+    targets: RecoveryTargets,
     start: StartNodes<'_>,
     signals: &Signals,
     out: &mut dyn Write,
 ) -> Result<bool> {
+    args.report.iter().try_for_each(ReportFile::check)?;
     let mut scratch = Scratch::new()?;
-    let outcome = run(args, start, signals, &scratch);
-    scratch.is_kept = !outcome.as_ref().is_ok_and(Report::has_passed);
+    progress("the primary and its standby start");
+    let layout = Layout {
+        has_standby: true,
+        stocks: args.stocks,
+        symbols: traders::symbols_for(args.load),
+        settings: &args.set,
+        ..scratch.layout(usize::from(args.nodes), None)
+    };
+    let sites = start(layout, &mut interrupt_check(signals))?;
+    let outcome = run(args, targets, sites, signals, &scratch);
+    scratch.is_kept = !outcome.as_ref().is_ok_and(Report::has_kept_guarantees);
     let report = outcome
         .with_context(|| format!("the drill failed; logs are in {}", scratch.path.display()))?;
-    write!(out, "{}", report.text())?;
     if scratch.is_kept {
         writeln!(out, "logs and orders.csv: {}", scratch.path.display())?;
     }
+    write!(out, "{}", report.text())?;
     args.report.iter().try_for_each(|file| report.write(file))?;
-    Ok(report.has_passed())
+    Ok(report.conclusion().is_passed())
 }
 
 #[allow(clippy::print_stderr, reason = "progress, not a log line")]
@@ -62,20 +76,14 @@ fn progress(step: &str) {
 
 fn run(
     args: &DrillStandby,
-    start: StartNodes<'_>,
+    targets: RecoveryTargets,
+    mut sites: Box<dyn ManagedCluster>,
     signals: &Signals,
     scratch: &Scratch,
 ) -> Result<Report> {
     let nodes = usize::from(args.nodes);
-    progress("the primary and its standby start");
-    let layout = Layout {
-        has_standby: true,
-        stocks: args.stocks,
-        symbols: traders::symbols_for(args.load),
-        ..scratch.layout(nodes, None)
-    };
-    let mut sites = start(layout, &mut interrupt_check(signals))?;
     let client = sites.client().clone();
+    let conditions = Conditions::of(&mut *sites)?;
     let name = format!("drill{:x}", unix_time().as_secs());
     let credentials = sites.credentials(traders::count(nodes))?;
     let traders = Traders::start(FailoverOptions {
@@ -128,15 +136,10 @@ fn run(
         lost_after_reboot,
         lost_in_switchover,
     };
-    let report = Report::of(
-        args,
-        load,
-        lags_ms,
-        [disaster, switchover],
-        returning_us..returned_us,
-        &evidence,
-    );
-    if !report.has_passed() {
+    let return_us = returning_us..returned_us;
+    let measured = Measurements { conditions, load, lags_ms, disaster, switchover, return_us };
+    let report = Report::of(args, targets, measured, &evidence);
+    if !report.has_kept_guarantees() {
         evidence.requests.write_to(&scratch.path)?;
     }
     Ok(report)

@@ -8,7 +8,6 @@ pub struct Batches(LoadDriver);
 
 impl Batches {
     pub fn open(options: LoadOptions) -> Result<Batches, LoadError> {
-        options.check()?;
         LoadDriver::open(options).map(Batches)
     }
 

@@ -132,7 +132,6 @@ impl FailoverLoad {
             open_orders_max: OPEN_ORDERS_MAX,
             ..LoadOptions::new(first, credentials.clone(), symbols.clone())
         };
-        load_options.check()?;
         let mut driver = LoadDriver::open(load_options)?;
         driver.flow.name_all_requests(name, WINDOW_MS);
         driver.receiver.reports = Some(Vec::new());

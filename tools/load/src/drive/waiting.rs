@@ -6,15 +6,16 @@ use rustix::event::{PollFd, PollFlags, Timespec, poll};
 
 use super::LoadDriver;
 
+/// The sleep between two polls of the sockets. It is part of every latency.
+const POLL_INTERVAL: Duration = Duration::from_micros(100);
+
 impl LoadDriver {
     pub(super) fn sleep(&self) {
         if self.options.wakes_for_responses {
             // After a failure the caller reads all sockets, and finds the cause.
             let _ = poll(&mut self.sockets(), Timespec::try_from(self.idle_time()).ok().as_ref());
-        } else if self.options.poll.is_zero() {
-            std::hint::spin_loop();
         } else {
-            std::thread::sleep(self.options.poll);
+            std::thread::sleep(POLL_INTERVAL);
         }
     }
 
@@ -23,7 +24,7 @@ impl LoadDriver {
         let is_blocked = self.receiver.in_flight >= self.options.in_flight_max as u64
             || self.connections.iter().any(|connection| !connection.out.is_empty());
         if is_blocked || self.next >= self.total {
-            return self.options.poll;
+            return POLL_INTERVAL;
         }
         Duration::from_nanos(self.schedule.intended_ns(self.next).saturating_sub(self.elapsed_ns()))
     }

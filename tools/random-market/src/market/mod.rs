@@ -235,22 +235,11 @@ impl Market {
         // `m<tag>-<number>` without the cost of formatting.
         let mut bytes = [0; 36];
         let mut length = 0;
-        let mut put = |mut number: u64, lead: u8| {
-            let (mut digits, mut count) = ([0; 20], 0);
-            loop {
-                digits[count] = b'0' + (number % 10) as u8;
-                (number, count) = (number / 10, count + 1);
-                if number == 0 {
-                    break;
-                }
-            }
-            for byte in std::iter::once(lead).chain(digits[..count].iter().rev().copied()) {
-                bytes[length] = byte;
-                length += 1;
-            }
-        };
-        put(self.tag, b'm');
-        put(u64::from(self.requests), b'-');
+        let [mut tag, mut number] = [itoa::Buffer::new(); 2];
+        for part in ["m", tag.format(self.tag), "-", number.format(self.requests)] {
+            bytes[length..][..part.len()].copy_from_slice(part.as_bytes());
+            length += part.len();
+        }
         text(str::from_utf8(&bytes[..length]).unwrap_or(""))
     }
 
@@ -274,15 +263,9 @@ impl Market {
             instrument: InstrumentId(instrument as u32 + 1),
             side,
             kind,
-            time_in_force: TimeInForce::Gtc,
-            stp_mode: StpMode::None,
-            quantity_unit: QuantityUnit::Base,
-            price: Price::ZERO,
             quantity: self.quantity(instrument),
-            stop_price: Price::ZERO,
             client_order_id: self.client_order_id(),
-            strategy_id: 0,
-            strategy_type: 0,
+            ..OrderRequest::EMPTY
         };
         if kind.is_limit() {
             // One in four crosses the mid price.

@@ -21,18 +21,18 @@ pub(super) const SETTINGS: &[Setting] = &[
         key: "cluster.nodes",
         default: "",
         about: "Addresses on which the nodes listen for each other. Use the same list on all \
-                nodes. Without `cluster.encryption`, use a private network.",
+                nodes.",
         value: Text("a list of HOST:PORT, at most 8; empty: no cluster", |local, text| {
             addresses(text).map(|nodes| local.cluster.nodes = nodes)
         }),
     },
     Setting {
         key: "cluster.encryption",
-        default: "off",
-        about: "Encrypts the links between nodes with TLS. `preferred` also links to nodes that have \
-                `off`, without encryption; `required` does not. See \
+        default: "auto",
+        about: "Encrypts the links between nodes with TLS. See \
                 [cluster](../operate/cluster.md#encrypt-the-links).",
         value: choice!(cluster.encryption {
+            "auto" => Encryption::Auto,
             "off" => Encryption::Off,
             "preferred" => Encryption::Preferred,
             "required" => Encryption::Required,

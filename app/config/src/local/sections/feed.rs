@@ -1,10 +1,11 @@
 //! The `[feed]` settings: market data from other venues.
 
 use feed::shell::venues::BITGET_CHANNELS;
+use marketdata::steering::Motion;
 
 use crate::local::setting::Field::{Custom, U64, Usize};
 use crate::local::setting::Value::{Number, PemFile, Text};
-use crate::local::setting::{GIB, KIB, MIB, Setting, UNBOUNDED};
+use crate::local::setting::{GIB, KIB, MIB, Setting, UNBOUNDED, choice};
 use crate::local::values::{feed_list, word};
 
 pub(super) const SETTINGS: &[Setting] = &[
@@ -18,6 +19,16 @@ pub(super) const SETTINGS: &[Setting] = &[
              bitget, bitget-usdt-futures, bitget-coin-futures, bitget-usdc-futures, generated-a or generated-b",
             |local, text| feed_list(text, ':').map(|list| local.feed.sources = list),
         ),
+    },
+    Setting {
+        key: "feed.generated",
+        default: "moving",
+        about: "How [generated venues](feed.md#generated-venues) move.",
+        value: choice!(feed.motion {
+            "moving" => Motion::Moving,
+            "following" => Motion::Following,
+            "still" => Motion::Still,
+        }),
     },
     Setting {
         key: "feed.ws_urls",

@@ -35,15 +35,15 @@ pub(super) const SETTINGS: &[Setting] = &[
     Setting {
         key: "history.closed_orders",
         default: "4000",
-        about: "Closed orders kept for each account and symbol. Open orders are always kept.",
+        about: "Closed orders without fills kept for each account and symbol.",
         value: Number(1..=10_000_000, "{} orders", Usize(|it| &mut it.gateway.closed_orders_max)),
     },
     Setting {
         key: "history.fills",
-        default: "4000",
-        about: "Fills kept for each account and symbol. Four times as many rows of futures income are \
-                kept for each account.",
-        value: Number(1..=10_000_000, "{} fills", Usize(|it| &mut it.gateway.fills_max)),
+        default: "10000000",
+        about: "Fills, and orders with fills, kept for each account and symbol. [A total \
+                limit](binance.md#old-orders-and-fills) applies too.",
+        value: Number(1..=100_000_000, "{} fills", Usize(|it| &mut it.gateway.fills_max)),
     },
     Setting {
         key: "history.resume_messages",

@@ -11,7 +11,7 @@ use crate::local::types::LogFormat;
 pub(super) const SETTINGS: &[Setting] = &[
     Setting {
         key: "log.durability",
-        default: "async",
+        default: "sync",
         about: "Selects the failures that an acknowledged order survives. See \
                 [durability](../concepts/durability.md).",
         value: choice!(durability {
@@ -23,8 +23,7 @@ pub(super) const SETTINGS: &[Setting] = &[
     Setting {
         key: "log.async_interval_ms",
         default: "100",
-        about: "With durability `async`, a power failure loses at most the commands of this \
-                interval.",
+        about: "A power failure loses at most this much of the commands that do not wait for the disk.",
         value: Number(1..=60_000, "{} milliseconds", Millis(|it| &mut it.async_interval)),
     },
     Setting {

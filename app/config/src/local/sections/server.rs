@@ -195,9 +195,8 @@ pub(super) const SETTINGS: &[Setting] = &[
     Setting {
         key: "server.limits_by",
         default: "key",
-        about: "Selects whose request weight a local client shares. `key`: each API key or unsigned \
-                connection has its own counter. `address`: all share one, as at Binance. Remote \
-                clients are always counted by address.",
+        about: "What the signed requests of local clients count for. All other requests count for \
+                their address, as at Binance.",
         value: choice!(gateway.limits_by_address { "key" => false, "address" => true, }),
     },
     Setting {
@@ -223,7 +222,7 @@ pub(super) const SETTINGS: &[Setting] = &[
     },
     Setting {
         key: "server.removed_fields",
-        default: "true",
+        default: "false",
         about: "Keeps `avgPrice` and `cumQuote` in the responses to futures orders, which \
                 Binance removed on 2026-06-30.",
         value: Flag(|it| &mut it.gateway.removed_fields),

@@ -36,8 +36,8 @@ pub fn candles_of(
         return Ok(HistoryResponse::AwaitsCandles);
     }
     let page = || candles.older_page(interval, span, limit, now, offset);
-    let Some(page) = page().filter(|_| call.shared.has_history()) else {
-        let candles = candles.detached(interval, span, limit, now, offset);
+    let Some(page) = call.shared.has_history().then(page).flatten() else {
+        let candles = instrument.detached_candles(interval, span, limit, now, offset);
         return Ok(candles_in_slices(unit, candles, Amount::ZERO));
     };
     let symbol = instrument.definition.symbol;
@@ -53,7 +53,7 @@ pub fn candles_of(
     })))
 }
 
-/// Generating a thousand candles takes a good part of a second. `offset` is subtracted from each price.
+/// Generating a thousand candles takes milliseconds. `offset` is subtracted from each price.
 pub fn candles_in_slices(
     unit: TimeUnit,
     mut candles: impl Iterator<Item = Candle> + Send + 'static,

@@ -1,17 +1,20 @@
 //! Fields of books, tickers and rate limits.
 
 use gateway_core::json::Json;
-use marketdata::{Depth, Instrument, Level, Ticker};
-use protocol::{Amount, Price, Side};
+use gateway_core::options::Time;
+use gateway_core::state::Views;
+use marketdata::{Instrument, Level, Ticker};
+use protocol::{Amount, Price, Side, Stamp};
 
-/// The best levels of one side as `["price","quantity"]`.
-pub fn levels(json: &mut Json, depth: &Depth, side: Side, limit: usize) {
-    for level in depth.levels(side).take(limit) {
-        json.array(|json| {
-            json.decimal(level.price);
-            json.decimal(level.quantity);
-        });
+use crate::endpoint::Call;
+
+/// The time of an instrument's book and last price. A node that cannot play generated prices, such as a standby, may
+/// have old ones.
+pub fn price_time(views: &Views, call: &Call<'_>, instrument: &Instrument) -> Stamp {
+    if call.shared.options.time == Time::Machine && instrument.lacks_prices_at(views.stamp) {
+        return instrument.candles.latest();
     }
+    views.stamp
 }
 
 /// Copies the best bid and ask, and returns the function that writes them. An empty side is all zeros.

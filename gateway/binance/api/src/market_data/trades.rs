@@ -46,7 +46,8 @@ pub fn trades_of(
     if is_complete || !call.shared.has_history() {
         return HistoryResponse::Complete(rows(format, &kept));
     }
-    let page = Page { from: from.unwrap_or(0), is_from_start: from.is_some(), ..any(limit) };
+    let page =
+        Page { from: from.unwrap_or(0), is_from_start: from.is_some(), ..Page::newest(limit) };
     let kept_from = kept_from(views, first);
     let symbol = instrument.definition.symbol;
     let moment = point_after(views, kept_from);
@@ -65,11 +66,6 @@ fn is_complete(first: Option<(u64, Stamp)>, from: Option<u64>) -> bool {
 /// Returns the time after which the views have every row.
 fn kept_from(views: &Views, first: Option<(u64, Stamp)>) -> Stamp {
     first.map_or(views.stamp, |(_, stamp)| stamp)
-}
-
-/// Returns the page of the newest rows.
-const fn any(limit: usize) -> Page {
-    Page { from: 0, start: Stamp(0), end: Stamp::NEVER, is_from_start: false, limit }
 }
 
 fn rows<'a>(format: Format, trades: impl IntoIterator<Item = &'a TradeRow>) -> String {

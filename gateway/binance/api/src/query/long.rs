@@ -1,7 +1,7 @@
 //! The queries that take long, or wait for something.
 //!
-//! **Invariants:** a query that holds data of the views also holds its place in the send queue. One that waits holds
-//! neither, and begins again when it may go on.
+//! **Invariants:** a response shows the moment of its place in the send queue. A query keeps that place only while it
+//! works: one that waits lets later messages pass, and begins again when it may go on.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -11,10 +11,13 @@ use gateway_core::state::history_storage::read_checked;
 use gateway_core::state::link::HistoryCallback;
 use gateway_core::state::lists::{List, Sliced};
 use gateway_core::state::long_queries::{LongWork, QueryGroup};
-use gateway_core::state::{HistoryError, ViewCore};
+use gateway_core::state::{HistoryError, HistoryStore, ViewCore};
+use gateway_core::wire::outbox::PendingResponse;
 use marketdata::Interval;
 
 use super::Query;
+use super::cached_rows::CachedRows;
+use super::state::State;
 use crate::endpoint::Blocking;
 use crate::history_query::Older;
 
@@ -23,10 +26,27 @@ const CANDLES_TIMEOUT: Duration = Duration::from_secs(8);
 const CANDLE_QUERIES_MAX: usize = 1_024;
 /// How long a query waits for rows that the history database does not have yet.
 const HISTORY_TIMEOUT: Duration = Duration::from_secs(3);
-/// On a WebSocket it gives up its place this often meanwhile, so that the connection's other messages go on.
-const HISTORY_ATTEMPT: Duration = Duration::from_millis(100);
 
 impl Query {
+    pub(super) fn enter(&mut self, state: State) {
+        if matches!(state, State::AwaitsDatabase | State::AwaitsOthers) {
+            self.waits_since.get_or_insert_with(Instant::now);
+        }
+        if state == State::AwaitsOthers {
+            self.permit = None;
+        }
+        let Some(socket) = self.reply.on_socket() else { return };
+        match state {
+            State::Running => socket.reserve_place(),
+            State::OnOtherThread => socket.pause_reading(false),
+            State::AwaitsPermit | State::AwaitsPrices => socket.release_place(),
+            State::AwaitsDatabase | State::AwaitsOthers => {
+                socket.release_place();
+                socket.pause_reading(false);
+            }
+        }
+    }
+
     pub(super) fn write_list(mut self, core: &mut ViewCore, list: List) {
         let is_long = list.length > core.shared.options.sizes().short_list_max;
         if is_long && !self.take_permit(core, LongWork::List) {
@@ -48,7 +68,7 @@ impl Query {
             return self.wait_for_permit(core, LongWork::Generation);
         }
         if let Some(result) = read_checked(|| work(&core.views, sizes.query_slice)).transpose() {
-            return self.finish(result);
+            return self.finish_and_cache(core, result);
         }
         if let Some(query) = self.unless_ended(core.shared.long_queries.is_timed_out()) {
             let slices = slices.saturating_add(1);
@@ -79,12 +99,12 @@ impl Query {
         if self.waits_since.is_some() {
             return self.respond(core);
         }
-        self.let_others_pass();
+        self.enter(State::AwaitsOthers);
         core.with_order_books(Box::new(|_| self.begin_again_later()));
     }
 
     pub(super) fn build_on_other_thread(mut self, build: Blocking) {
-        self.resume_reading();
+        self.enter(State::OnOtherThread);
         let runtime = self.order_thread.runtime.clone();
         runtime.spawn_blocking(move || self.finish(read_checked(build).flatten()));
     }
@@ -93,22 +113,53 @@ impl Query {
         let Some(history) = &core.shared.history else {
             return self.finish(Err(ApiError::busy()));
         };
-        self.resume_reading();
-        let waited = self.waits_since.get_or_insert_with(Instant::now).elapsed();
+        if let Some(rows) = self.cached_rows.take() {
+            return self.build_from_cache(older, rows);
+        }
+        self.enter(State::AwaitsDatabase);
         if !self.take_permit(core, LongWork::Database) {
             return self.wait_for_permit(core, LongWork::Database);
         }
-        let left = HISTORY_TIMEOUT.saturating_sub(waited);
-        let timeout = if self.is_socket { left.min(HISTORY_ATTEMPT) } else { left };
-        let reader: HistoryCallback =
-            Box::new(move |store| match store.map_err(ApiError::from).and_then(older) {
-                Err(error) if timeout < left && error == HistoryError::Behind.into() => {
-                    self.let_others_pass();
-                    self.begin_again_later();
-                }
-                result => self.finish(result),
-            });
+        let timeout = self.history_time_left();
+        let reader: HistoryCallback = Box::new(move |database| match database {
+            Ok(database) if self.is_socket => self.read_into_cache(older, database),
+            Ok(database) => self.finish(older(database)),
+            Err(error) => self.finish(Err(error.into())),
+        });
         history.read(timeout, reader);
+    }
+
+    /// If a message has passed the query meanwhile, its response must show a later moment.
+    fn read_into_cache(mut self, older: Older, database: &mut dyn HistoryStore) {
+        let mut rows = Box::<CachedRows>::default();
+        let result = older(&mut rows.filling(database));
+        let has_failed = result.as_ref().is_err_and(|error| error.status >= 500);
+        if has_failed || self.reply.on_socket().is_some_and(PendingResponse::regain_place) {
+            return self.finish(result);
+        }
+        self.cached_rows = Some(rows);
+        self.begin_again_later();
+    }
+
+    fn build_from_cache(mut self, older: Older, mut rows: Box<CachedRows>) {
+        self.enter(State::OnOtherThread);
+        let runtime = self.order_thread.runtime.clone();
+        runtime.spawn_blocking(move || {
+            let result = older(&mut rows.reading());
+            // The first read may have waited for a lock until the time was over.
+            let may_retry = !self.has_missed_cache || !self.history_time_left().is_zero();
+            if !may_retry || result != Err(HistoryError::Behind.into()) {
+                return self.finish(result);
+            }
+            self.has_missed_cache = true;
+            self.enter(State::AwaitsDatabase);
+            self.begin_again_later();
+        });
+    }
+
+    fn history_time_left(&self) -> Duration {
+        let waited = self.waits_since.map_or(Duration::ZERO, |since| since.elapsed());
+        HISTORY_TIMEOUT.saturating_sub(waited)
     }
 
     pub(super) fn wait_for_candles(mut self, core: &mut ViewCore) {
@@ -118,7 +169,7 @@ impl Query {
         if !may_wait {
             return self.finish(Err(ApiError::missing_candles()));
         }
-        self.let_others_pass();
+        self.enter(State::AwaitsOthers);
         core.awaiting_candles.push(Box::new(|_| self.begin_again_later()));
     }
 
@@ -144,7 +195,7 @@ impl Query {
     }
 
     fn wait_for_permit(mut self, core: &ViewCore, work: LongWork) {
-        self.release_place();
+        self.enter(State::AwaitsPermit);
         let shared = Arc::clone(&core.shared);
         self.order_thread.runtime.clone().spawn(async move {
             match shared.long_queries.permit(self.group(), work).await {
@@ -158,7 +209,7 @@ impl Query {
     }
 
     /// For a caller that holds the lock of the views, and so must not lock an order core.
-    fn begin_again_later(self) {
+    pub(super) fn begin_again_later(self) {
         self.order_thread.runtime.clone().spawn(async move { self.begin_again() });
     }
 
@@ -172,25 +223,5 @@ impl Query {
         }
         query.now = core.state.now();
         query.enqueue_if_permitted(&core);
-    }
-
-    /// The query waits for work that is not its own, so its connection goes on without it.
-    fn let_others_pass(&mut self) {
-        self.waits_since.get_or_insert_with(Instant::now);
-        self.permit = None;
-        self.release_place();
-        self.resume_reading();
-    }
-
-    fn release_place(&mut self) {
-        if let Some(socket) = self.reply.on_socket() {
-            socket.release_place();
-        }
-    }
-
-    fn resume_reading(&mut self) {
-        if let Some(socket) = self.reply.on_socket() {
-            socket.pause_reading(false);
-        }
     }
 }

@@ -58,7 +58,7 @@ impl Address {
 
 impl Category {
     /// Returns the function that finds a stream of this path by its name.
-    pub(super) fn stream_of(self) -> fn(&Name) -> Option<Stream> {
+    pub fn stream_of(self) -> fn(&Name) -> Option<Stream> {
         match self {
             Category::Public => public_stream,
             Category::Market => market_stream,

@@ -65,5 +65,5 @@ async fn streams_route(
     };
     let start =
         Start { is_combined, names, is_of_web_ui: is_web_ui_socket(&uri), ..Start::default() };
-    open_streams(api, peer, upgrade, start, route)
+    open_streams(api, peer, upgrade, start, route).into_response()
 }

@@ -57,14 +57,10 @@ pub(crate) fn amended_list(json: &mut Json, symbol: &str, list: &OrderList) {
 
 fn orders(json: &mut Json, symbol: &str, list: &OrderList) {
     json.text_field("symbol", symbol);
-    json.array_field("orders", |json| {
-        for leg in list.legs() {
-            json.object(|json| {
-                json.text_field("symbol", symbol);
-                json.number_field("orderId", leg.order.0);
-                json.text_field("clientOrderId", leg.client_order_id.as_str());
-            });
-        }
+    json.objects_field("orders", list.legs(), |json, leg| {
+        json.text_field("symbol", symbol);
+        json.number_field("orderId", leg.order.0);
+        json.text_field("clientOrderId", leg.client_order_id.as_str());
     });
 }
 
@@ -87,13 +83,9 @@ pub(crate) fn list_status(
     json.text_field("r", "NONE");
     json.text_field("C", list.client_order_id.as_str());
     json.time_field("T", stamp);
-    json.array_field("O", |json| {
-        for leg in list.legs() {
-            json.object(|json| {
-                json.text_field("s", symbol);
-                json.number_field("i", leg.order.0);
-                json.text_field("c", leg.client_order_id.as_str());
-            });
-        }
+    json.objects_field("O", list.legs(), |json, leg| {
+        json.text_field("s", symbol);
+        json.number_field("i", leg.order.0);
+        json.text_field("c", leg.client_order_id.as_str());
     });
 }

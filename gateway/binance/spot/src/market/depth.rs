@@ -2,7 +2,7 @@
 
 use gateway_core::error::ApiError;
 use gateway_core::json::Json;
-use marketdata::Market;
+use gateway_core::state::Views;
 use protocol::Side;
 
 use super::read;
@@ -25,10 +25,10 @@ pub(super) fn weight(params: &Params<'_>) -> u32 {
 }
 
 /// `depth`.
-pub(super) fn book(market: &Market, call: &Call<'_>) -> Result<String, ApiError> {
+pub(super) fn book(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
     let limit = call.params.limit(LIMIT_DEFAULT, LIMIT_MAX)?;
     let status = read::status(call.params)?;
-    let instrument = read::instrument(market, call.params)?;
+    let instrument = read::instrument(&views.market, call.params)?;
     read::matches(instrument, status)?;
     let depth = &instrument.depth;
     Ok(Json::of(call.unit, |json| {

@@ -5,11 +5,10 @@ use gateway_core::exchange_info::shape::permission_bit;
 use gateway_core::exchange_info::{DisplayOptions, exchange_filters, symbol};
 use gateway_core::json::Json;
 use gateway_core::state::Views;
-use gateway_core::state::limits::{LimitScope, Rules};
+use gateway_core::state::limits::LimitScope;
 use gateway_core::state::lists::List;
 use marketdata::{Instrument, Market};
 use protocol::RateLimitKind;
-use protocol::command::VenueLimits;
 use protocol::instrument::flag;
 
 use super::read;
@@ -34,51 +33,30 @@ pub(super) fn time(call: &Call<'_>) -> String {
     Json::of(call.unit, |json| json.time_field("serverTime", call.now))
 }
 
-/// The parts of `exchangeInfo` other than symbols.
-#[derive(Debug)]
-pub(super) struct Venue {
-    pub(super) rules: Rules,
-    /// Connection attempts in five minutes; 0 is no limit.
-    pub(super) connects_max: u32,
-    pub(super) limits: VenueLimits,
-}
-
-impl Venue {
-    pub(super) fn of(views: &Views, call: &Call<'_>) -> Venue {
-        Venue {
-            rules: call.shared.limits().rules(LimitScope::Spot),
-            connects_max: call.shared.options.connects_per_five_minutes,
-            limits: views.accounts.limits,
-        }
+/// The WebSocket API shows the limit of connections in place of that of raw requests.
+fn rate_limits(json: &mut Json, call: &Call<'_>) {
+    let rules = call.shared.limits().rules(LimitScope::Spot);
+    let shown = |kind| !call.is_socket || kind != RateLimitKind::RawRequests;
+    for rule in rules.iter().filter(|rule| shown(rule.kind)) {
+        let (kind, interval) = (rule.kind.as_str(), rule.interval.as_str());
+        json.object(|json| rate_limit(json, kind, interval, rule.interval_count, rule.limit));
     }
-
-    /// The WebSocket API shows the limit of connections in place of that of raw requests.
-    fn rate_limits(&self, json: &mut Json, is_socket: bool) {
-        let shown = |kind| !is_socket || kind != RateLimitKind::RawRequests;
-        for rule in self.rules.iter().filter(|rule| shown(rule.kind)) {
-            let (kind, interval) = (rule.kind.as_str(), rule.interval.as_str());
-            json.object(|json| rate_limit(json, kind, interval, rule.interval_count, rule.limit));
-        }
-        if is_socket && self.connects_max > 0 {
-            json.object(|json| rate_limit(json, "CONNECTIONS", "MINUTE", 5, self.connects_max));
-        }
+    let connects_max = call.shared.options.connects_per_five_minutes;
+    if call.is_socket && connects_max > 0 {
+        json.object(|json| rate_limit(json, "CONNECTIONS", "MINUTE", 5, connects_max));
     }
 }
 
 /// `exchangeInfo`.
-pub(super) fn exchange_info(
-    market: &Market,
-    venue: &Venue,
-    call: &Call<'_>,
-) -> Result<List, ApiError> {
+pub(super) fn exchange_info(views: &Views, call: &Call<'_>) -> Result<List, ApiError> {
     let permission_sets = call.params.boolean("showPermissionSets")?.unwrap_or(true);
     let shown = DisplayOptions { flags: !UNSUPPORTED, permission_sets };
-    let symbols = symbols(market, call.params)?;
+    let symbols = symbols(&views.market, call.params)?;
     let around = Json::of(call.unit, |json| {
         json.text_field("timezone", "UTC");
         json.time_field("serverTime", call.now);
-        json.array_field("rateLimits", |json| venue.rate_limits(json, call.is_socket));
-        json.array_field("exchangeFilters", |json| exchange_filters(json, &venue.limits));
+        json.array_field("rateLimits", |json| rate_limits(json, call));
+        json.array_field("exchangeFilters", |json| exchange_filters(json, &views.accounts.limits));
         json.array_field("symbols", |_| {});
     });
     Ok(rows::list(call.unit, around, "]}".len(), symbols.into_iter(), move |instrument| {

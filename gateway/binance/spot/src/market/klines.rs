@@ -3,7 +3,6 @@
 use gateway_core::error::ApiError;
 use gateway_core::json::Json;
 use gateway_core::state::Views;
-use marketdata::Market;
 
 use super::read;
 use binance_api::endpoint::Call;
@@ -19,14 +18,17 @@ pub(super) fn candles(views: &Views, call: &Call<'_>) -> Result<HistoryResponse,
     let limit = call.params.limit(LIMIT_DEFAULT, LIMIT_MAX)?;
     let span =
         (market_data::from(call.params, "startTime")?, market_data::until(call.params, "endTime")?);
-    let offset = read::time_zone(call.params)?;
+    let mut offset = read::time_zone(call.params)?;
     let instrument = read::instrument(&views.market, call.params)?;
+    if call.params.get("timeZone").is_none() {
+        offset = instrument.candle_offset_minutes(interval, call.now);
+    }
     candles_of(views, call, instrument, (interval, offset), span, limit)
 }
 
 /// `avgPrice`.
-pub(super) fn average(market: &Market, call: &Call<'_>) -> Result<String, ApiError> {
-    let average = read::instrument(market, call.params)?.average_price(call.now);
+pub(super) fn average(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
+    let average = read::instrument(&views.market, call.params)?.average_price(call.now);
     Ok(Json::of(call.unit, |json| {
         json.number_field("mins", average.minutes);
         json.decimal_field("price", average.price);

@@ -62,14 +62,15 @@ pub(crate) const ENDPOINTS: &[Endpoint] = &[
         Method::ExchangeInfo,
         &["symbol", "symbols", "permissions", "showPermissionSets", "symbolStatus"],
         weight::<20>,
-        |views, call| general::exchange_info(&views.market, &general::Venue::of(views, call), call),
+        general::exchange_info,
     ),
-    many_symbols(Method::ExecutionRules, SYMBOLS, rules::execution_rules_weight, |views, call| {
-        rules::execution_rules(&views.market, call)
-    }),
-    query(Method::Depth, &["symbol"], &["limit", "symbolStatus"], depth::weight, |views, call| {
-        depth::book(&views.market, call)
-    }),
+    many_symbols(
+        Method::ExecutionRules,
+        SYMBOLS,
+        rules::execution_rules_weight,
+        rules::execution_rules,
+    ),
+    query(Method::Depth, &["symbol"], &["limit", "symbolStatus"], depth::weight, depth::book),
     history(Method::RecentTrades, &["symbol"], &["limit"], weight::<25>, trades::recent),
     history(
         Method::HistoricalTrades,
@@ -79,9 +80,7 @@ pub(crate) const ENDPOINTS: &[Endpoint] = &[
         weight::<25>,
         trades::historical,
     ),
-    query(Method::BlockTrades, &["symbol", "fromId"], &["limit"], weight::<25>, |views, call| {
-        trades::blocks(&views.market, call)
-    }),
+    query(Method::BlockTrades, &["symbol", "fromId"], &["limit"], weight::<25>, trades::blocks),
     history(
         Method::AggregateTrades,
         &["symbol"],
@@ -91,47 +90,37 @@ pub(crate) const ENDPOINTS: &[Endpoint] = &[
     ),
     history(Method::Klines, &["symbol", "interval"], KLINES, weight::<2>, klines::candles),
     history(Method::UiKlines, &["symbol", "interval"], KLINES, weight::<2>, klines::candles),
-    query(Method::AveragePrice, &["symbol"], &[], weight::<2>, |views, call| {
-        klines::average(&views.market, call)
-    }),
+    query(Method::AveragePrice, &["symbol"], &[], weight::<2>, klines::average),
     many_symbols(
         Method::DayTicker,
         &["symbol", "symbols", "type", "symbolStatus"],
         tickers::day_weight,
-        |views, call| tickers::day(&views.market, call),
+        tickers::day,
     ),
     many_symbols(
         Method::TradingDayTicker,
         &["symbol", "symbols", "timeZone", "type", "symbolStatus"],
         tickers::window_weight,
-        |views, call| tickers::trading_day(&views.market, call),
+        tickers::trading_day,
     ),
     many_symbols(
         Method::WindowTicker,
         &["symbol", "symbols", "windowSize", "type", "symbolStatus"],
         tickers::window_weight,
-        |views, call| tickers::window(&views.market, call),
+        tickers::window,
     ),
-    many_symbols(Method::PriceTicker, SYMBOLS, tickers::price_weight, |views, call| {
-        tickers::price(&views.market, call)
-    }),
-    many_symbols(Method::BookTicker, SYMBOLS, tickers::price_weight, |views, call| {
-        tickers::book(&views.market, call)
-    }),
-    query(Method::ReferencePrice, &["symbol"], &[], weight::<2>, |views, call| {
-        rules::reference_price(&views.market, call)
-    }),
+    many_symbols(Method::PriceTicker, SYMBOLS, tickers::price_weight, tickers::price),
+    many_symbols(Method::BookTicker, SYMBOLS, tickers::price_weight, tickers::book),
+    query(Method::ReferencePrice, &["symbol"], &[], weight::<2>, rules::reference_price),
     query(
         Method::ReferencePriceCalculation,
         &["symbol"],
         &["symbolStatus"],
         weight::<2>,
-        |views, call| rules::calculation(&views.market, call),
+        rules::calculation,
     ),
     // Ours.
-    query(Method::Auction, &["symbol"], &[], weight::<2>, |views, call| {
-        rules::auction(&views.market, call)
-    }),
+    query(Method::Auction, &["symbol"], &[], weight::<2>, rules::auction),
     public(
         Method::DepthOrders,
         &["symbol"],

@@ -3,6 +3,7 @@
 use gateway_core::calendar::write_trading_day;
 use gateway_core::error::ApiError;
 use gateway_core::json::Json;
+use gateway_core::state::Views;
 use gateway_core::state::lists::List;
 use marketdata::{Instrument, Market};
 use protocol::command::TradingRules;
@@ -29,12 +30,12 @@ pub(super) fn execution_rules_weight(params: &Params<'_>) -> u32 {
 }
 
 /// `executionRules`: lists the symbols that have rules.
-pub(super) fn execution_rules(market: &Market, call: &Call<'_>) -> Result<List, ApiError> {
+pub(super) fn execution_rules(views: &Views, call: &Call<'_>) -> Result<List, ApiError> {
     let is_named = call.params.has("symbol") || call.params.has("symbols");
     if is_named && call.params.has("symbolStatus") {
         return Err(ApiError::bad_combination());
     }
-    let selection = SymbolSelection::of(market, call.params)?;
+    let selection = SymbolSelection::of(&views.market, call.params)?;
     let has_some = |it: &&Instrument| multipliers(it.reference.rules()).iter().any(|it| it.1 != 0);
     let instruments = selection.list().iter().copied().filter(has_some);
     let around = "{\"symbolRules\":[]}".to_owned();
@@ -86,8 +87,8 @@ fn with_reference_price<'m>(
 }
 
 /// `referencePrice`.
-pub(super) fn reference_price(market: &Market, call: &Call<'_>) -> Result<String, ApiError> {
-    let instrument = with_reference_price(market, call)?;
+pub(super) fn reference_price(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
+    let instrument = with_reference_price(&views.market, call)?;
     Ok(Json::of(call.unit, |json| {
         json.text_field("symbol", instrument.symbol());
         match instrument.reference_price(call.now) {
@@ -99,8 +100,8 @@ pub(super) fn reference_price(market: &Market, call: &Call<'_>) -> Result<String
 }
 
 /// `referencePrice.calculation`.
-pub(super) fn calculation(market: &Market, call: &Call<'_>) -> Result<String, ApiError> {
-    let instrument = with_reference_price(market, call)?;
+pub(super) fn calculation(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
+    let instrument = with_reference_price(&views.market, call)?;
     let rules = instrument.reference.rules();
     Ok(Json::of(call.unit, |json| {
         json.text_field("symbol", instrument.symbol());
@@ -116,8 +117,8 @@ pub(super) fn calculation(market: &Market, call: &Call<'_>) -> Result<String, Ap
 }
 
 /// `auction` (*ours*): the trading day, and the running auction or the last one.
-pub(super) fn auction(market: &Market, call: &Call<'_>) -> Result<String, ApiError> {
-    let instrument = read::instrument(market, call.params)?;
+pub(super) fn auction(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
+    let instrument = read::instrument(&views.market, call.params)?;
     Ok(Json::of(call.unit, |json| {
         json.text_field("symbol", instrument.symbol());
         json.text_field("status", instrument.definition.status.as_str());

@@ -2,6 +2,7 @@
 
 use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
+use gateway_core::state::Views;
 use gateway_core::state::limits::Rules;
 use gateway_core::testing::shared;
 use marketdata::{History, Market};
@@ -17,13 +18,20 @@ use protocol::{
 };
 use serde_json::Value;
 
-use super::general::{self, Venue};
-use super::{ENDPOINTS, depth, rules};
+use super::ENDPOINTS;
+use super::general;
 
 mod phases;
 use binance_api::endpoint::{Call, Security};
 use binance_api::history_query::HistoryResponse;
 use binance_api::params::Params;
+
+/// Runs a handler on views that have this market.
+fn with_views<T>(market: &Market, handler: impl FnOnce(&Views) -> T) -> T {
+    let mut venue = crate::testing::Venue::new();
+    venue.views.market = market.clone();
+    handler(&venue.core().views)
+}
 
 /// Writes the entire response, one row per time slice.
 fn write_all(list: gateway_core::state::lists::List, market: &Market) -> String {
@@ -48,11 +56,32 @@ const START_MS: u64 = 1_672_617_600_000;
 
 type Handler = fn(&Market, &Call<'_>) -> Result<String, ApiError>;
 
+/// Wraps handlers that return their response at once.
+macro_rules! at_once {
+    ($($module:ident::$name:ident)*) => {$(
+        pub(super) fn $name(market: &Market, call: &Call<'_>) -> Result<String, ApiError> {
+            with_views(market, |views| crate::market::$module::$name(views, call))
+        }
+    )*};
+}
+
+mod depth {
+    use super::*;
+
+    at_once!(depth::book);
+}
+
+mod rules {
+    use super::*;
+
+    at_once!(rules::reference_price rules::calculation rules::auction);
+}
+
 /// Wraps handlers that write their response in pieces, to return it complete.
 macro_rules! whole {
     ($($module:ident::$name:ident)*) => {$(
         pub(super) fn $name(market: &Market, call: &Call<'_>) -> Result<String, ApiError> {
-            crate::market::$module::$name(market, call).map(|rows| write_all(rows, market))
+            with_views(market, |views| crate::market::$module::$name(views, call)).map(|rows| write_all(rows, market))
         }
     )*};
 }
@@ -75,7 +104,7 @@ macro_rules! kept {
             match crate::market::$module::$name(&core.views, call)? {
                 HistoryResponse::Complete(text) => Ok(text),
                 HistoryResponse::Candles(mut work) => Ok(std::iter::repeat_with(|| work(&core.views, std::time::Duration::ZERO)).flatten().next().unwrap()),
-                HistoryResponse::List(_) | HistoryResponse::Older(_) | HistoryResponse::AwaitsCandles => panic!("asks for more than the views keep"),
+                HistoryResponse::List(_) | HistoryResponse::Older(_) | HistoryResponse::AwaitsCandles | HistoryResponse::Blocking(_) => panic!("asks for more than the views keep"),
             }
         }
     )*};
@@ -83,14 +112,16 @@ macro_rules! kept {
 
 mod trades {
     use super::*;
-    pub(super) use crate::market::trades::blocks;
+
+    at_once!(trades::blocks);
 
     kept!(trades::recent trades::historical trades::aggregates);
 }
 
 mod klines {
     use super::*;
-    pub(super) use crate::market::klines::average;
+
+    at_once!(klines::average);
 
     kept!(klines::candles);
 }
@@ -618,20 +649,17 @@ fn info(market: &Market, query: &str, is_socket: bool) -> Result<Value, ApiError
         rules.set(&RateLimitSet { kind, interval, interval_count, limit });
     }
     let limits = VenueLimits { open_orders_max: 1_000, order_lists_max: 20, ..Default::default() };
-    let venue = Venue { rules, connects_max: 300, limits };
+    let shared = shared(&Default::default());
+    shared.limits().rules = rules;
+    let mut venue = crate::testing::Venue::new();
+    venue.views.market = market.clone();
+    venue.views.accounts.limits = limits;
     let params = Params::of_rest(query, "").unwrap();
     let unit = TimeUnit::Millisecond;
     let (now, deadline) = (NOW, Stamp::NEVER);
-    let call = Call {
-        shared: &shared(&Default::default()),
-        params: &params,
-        unit,
-        now,
-        deadline,
-        caller: None,
-        is_socket,
-    };
-    let text = write_all(general::exchange_info(market, &venue, &call)?, market);
+    let call =
+        Call { shared: &shared, params: &params, unit, now, deadline, caller: None, is_socket };
+    let text = write_all(general::exchange_info(&venue.views, &call)?, market);
     let start = format!("{{\"timezone\":\"UTC\",\"serverTime\":{NOW_MS},\"rateLimits\":[");
     assert!(text.starts_with(&start), "{text}");
     Ok(serde_json::from_str(&text).unwrap())

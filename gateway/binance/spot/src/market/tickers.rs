@@ -2,6 +2,7 @@
 
 use gateway_core::error::ApiError;
 use gateway_core::json::Json;
+use gateway_core::state::Views;
 use gateway_core::state::lists::List;
 use marketdata::{DetachedTicker, Instrument, Market, Ticker};
 use protocol::{DAY_NS, HOUR_NS, MINUTE_NS, Price, Stamp};
@@ -51,9 +52,9 @@ pub(super) fn price_weight(params: &Params<'_>) -> u32 {
 }
 
 /// `ticker/24hr`.
-pub(super) fn day(market: &Market, call: &Call<'_>) -> Result<List, ApiError> {
+pub(super) fn day(views: &Views, call: &Call<'_>) -> Result<List, ApiError> {
     let (extent, now) = (Extent::of(call.params)?, call.now);
-    let selection = SymbolSelection::of(market, call.params)?;
+    let selection = SymbolSelection::of(&views.market, call.params)?;
     Ok(selection.to_rows(call, move |instrument| {
         let symbol = instrument.definition.symbol;
         let rolling = instrument.detached_rolling(DAY_NS, now);
@@ -82,15 +83,15 @@ pub(super) fn day(market: &Market, call: &Call<'_>) -> Result<List, ApiError> {
 }
 
 /// `ticker`: a rolling window of the requested size.
-pub(super) fn window(market: &Market, call: &Call<'_>) -> Result<List, ApiError> {
+pub(super) fn window(views: &Views, call: &Call<'_>) -> Result<List, ApiError> {
     let (window_ns, now) = (window_ns(call.params)?, call.now);
-    statistics(market, call, move |instrument| instrument.detached_rolling(window_ns, now))
+    statistics(&views.market, call, move |instrument| instrument.detached_rolling(window_ns, now))
 }
 
 /// `ticker/tradingDay`: the day in the requested time zone.
-pub(super) fn trading_day(market: &Market, call: &Call<'_>) -> Result<List, ApiError> {
+pub(super) fn trading_day(views: &Views, call: &Call<'_>) -> Result<List, ApiError> {
     let (offset, now) = (read::time_zone(call.params)?, call.now);
-    statistics(market, call, move |instrument| instrument.detached_trading_day(now, offset))
+    statistics(&views.market, call, move |instrument| instrument.detached_trading_day(now, offset))
 }
 
 fn statistics(
@@ -132,8 +133,8 @@ fn parse_window(text: &str) -> Option<u64> {
 }
 
 /// `ticker/price`; 0 if there is no price yet, and after a delisting.
-pub(super) fn price(market: &Market, call: &Call<'_>) -> Result<List, ApiError> {
-    let selection = SymbolSelection::of(market, call.params)?;
+pub(super) fn price(views: &Views, call: &Call<'_>) -> Result<List, ApiError> {
+    let selection = SymbolSelection::of(&views.market, call.params)?;
     Ok(selection.to_rows(call, |instrument| {
         let symbol = instrument.definition.symbol;
         let price = instrument.detached_ticker_price();
@@ -145,8 +146,8 @@ pub(super) fn price(market: &Market, call: &Call<'_>) -> Result<List, ApiError> 
 }
 
 /// `ticker/bookTicker`.
-pub(super) fn book(market: &Market, call: &Call<'_>) -> Result<List, ApiError> {
-    let selection = SymbolSelection::of(market, call.params)?;
+pub(super) fn book(views: &Views, call: &Call<'_>) -> Result<List, ApiError> {
+    let selection = SymbolSelection::of(&views.market, call.params)?;
     Ok(selection.to_rows(call, |instrument| {
         let symbol = instrument.definition.symbol;
         let write_best = best(instrument);

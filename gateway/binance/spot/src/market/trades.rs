@@ -2,7 +2,6 @@
 
 use gateway_core::error::ApiError;
 use gateway_core::state::Views;
-use marketdata::Market;
 
 use super::read;
 use binance_api::endpoint::Call;
@@ -28,11 +27,11 @@ pub(super) fn historical(views: &Views, call: &Call<'_>) -> HistoryResult {
 }
 
 /// `historicalBlockTrades`: this exchange has none.
-pub(super) fn blocks(market: &Market, call: &Call<'_>) -> Result<String, ApiError> {
+pub(super) fn blocks(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
     call.params.limit(LIMIT_DEFAULT, LIMIT_MAX)?;
     call.params.required("fromId")?;
     call.params.integer("fromId")?;
-    read::instrument(market, call.params)?;
+    read::instrument(&views.market, call.params)?;
     Ok("[]".to_owned())
 }
 

@@ -84,6 +84,7 @@ fn a_direct_account_position_equals_its_translated_json() {
     for _ in 0..CASES {
         let (now, updated) = (stamp(random), stamp(random));
         let balance = |random: &mut Random| BalanceFacts {
+            borrowed: None,
             asset: text("BTC"),
             balance: Balance { free: amount(random), locked: amount(random) },
         };

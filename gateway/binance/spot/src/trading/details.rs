@@ -3,15 +3,12 @@
 use binance_api::params::Params;
 use gateway_core::calendar::{DATE_ALLOWED, parse_date};
 use gateway_core::error::ApiError;
-use gateway_core::state::OrderState;
 use protocol::command::{CustomerAccount, OrderDetails, OrderRequest};
-use protocol::rules::RULES_TRADING_DAYS;
 use protocol::{ShortSale, Side, TimeInForce};
 
 /// Returns `None` for an order without details.
 #[inline(always)]
 pub(super) fn read(
-    state: &OrderState,
     params: &Params<'_>,
     request: &OrderRequest,
 ) -> Result<Option<OrderDetails>, ApiError> {
@@ -21,9 +18,6 @@ pub(super) fn read(
         || params.get("customerAccount").is_some();
     if !has_details {
         return Ok(None);
-    }
-    if state.rules_version < RULES_TRADING_DAYS {
-        return Err(ApiError::new(-1020, "This order needs outcry 0.9 on every node."));
     }
     parse(params, request).map(Some)
 }

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use accounts::{Fill, Order, OrderList};
+use accounts::{Absence, Fill, Order, OrderList};
 use accounts::{Owner, Page};
 use gateway_core::error::ApiError;
 use gateway_core::json::Json;
@@ -14,11 +14,12 @@ use protocol::rules::DISCOUNT_ASSET;
 use protocol::{AssetId, MILLISECOND_NS, OrderId, OrderListId, SECOND_NS, Stamp, TradeId};
 
 use super::identifiers::{client_order_id, instrument, order_id, order_list_id};
-use super::queries::{LIMIT_DEFAULT, LIMIT_MAX, stamp};
+use super::queries::{LIMIT_DEFAULT, LIMIT_MAX};
 use crate::executions;
 use binance_api::endpoint::Call;
-use binance_api::history_query::{HistoryResponse, bounded, merge, point_after};
-use binance_api::not_found::not_found;
+use binance_api::history_query::{HistoryResponse, merge, point_after, range_too_old};
+use binance_api::market_data;
+use binance_api::not_found::{id_not_found, not_found};
 use binance_api::params::Params;
 
 type HistoryResult = Result<HistoryResponse, ApiError>;
@@ -29,7 +30,8 @@ const SPAN_MAX_NS: u64 = 24 * 3_600 * SECOND_NS;
 /// Returns the page that starts at an id or covers a time span, both ends included. With an id or a start
 /// time it has the oldest items, otherwise the newest.
 fn page(params: &Params<'_>, limit: usize, from: Option<u64>) -> Result<Page, ApiError> {
-    let (start, end) = (stamp(params, "startTime")?, stamp(params, "endTime")?);
+    let start = market_data::from(params, "startTime")?;
+    let end = market_data::from(params, "endTime")?;
     if let (Some(start), Some(end)) = (start, end) {
         if start > end {
             let text = "Start time is greater than end time.";
@@ -72,33 +74,37 @@ pub(super) fn order(views: &Views, call: &Call<'_>) -> HistoryResult {
         (None, Some(name)) => accounts.find_named(owner.account, owner.instrument, name),
         (None, None) => return Err(ApiError::either("orderId", "origClientOrderId")),
     };
-    let (unit, missing) = (call.unit, not_found(views, call));
-    let respond = move |found: Option<&Order>| {
-        let found = found.ok_or(missing)?;
+    let unit = call.unit;
+    let respond = move |found: &Order| {
         if name.is_some_and(|name| name != found.client_order_id) {
             let text = "Client order ID is not correct for this order ID.";
             return Err(ApiError::new(-2039, text));
         }
         Ok(Json::of(unit, |json| executions::order(json, owner.symbol.as_str(), found)))
     };
-    let evicted =
-        accounts.account(owner.account).map(|account| account.gone(owner.instrument).closed);
-    let evicted = evicted.filter(|evicted| *evicted > Stamp(0));
-    match (&found, id, evicted) {
-        (None, Some(OrderId(from)), Some(evicted)) if call.shared.has_history() => {
-            let (start, end) = (Stamp(0), Stamp::NEVER);
-            let page = Page { from, start, end, is_from_start: true, limit: 1 };
-            let moment = point_after(views, evicted);
-            Ok(HistoryResponse::Older(Box::new(move |store| {
-                store.wait_for(moment)?;
-                let found = store.orders(&owner, &page)?;
-                respond(
-                    found.first().filter(|order| order.id.0 == from && order.created <= evicted),
-                )
-            })))
-        }
-        _ => Ok(HistoryResponse::Complete(respond(found.as_deref())?)),
+    if let Some(found) = found {
+        return Ok(HistoryResponse::Complete(respond(&found)?));
     }
+    let id = id.ok_or_else(|| not_found(views, call))?;
+    let absence = accounts.absence(owner.account, owner.instrument, id);
+    let missing = id_not_found(views, call, absence, true);
+    if absence == Absence::NeverPlaced || !call.shared.has_history() {
+        return Err(missing);
+    }
+    let account = accounts.account(owner.account).ok_or_else(ApiError::key)?;
+    let evicted = account.gone(owner.instrument).closed;
+    let page = Page { from: id.0, is_from_start: true, ..Page::newest(1) };
+    let moment = point_after(views, evicted);
+    Ok(HistoryResponse::Older(Box::new(move |store| {
+        store.wait_for(moment)?;
+        let found = store.orders(&owner, &page)?;
+        respond(
+            found
+                .first()
+                .filter(|order| order.id == id && order.created <= evicted)
+                .ok_or(missing)?,
+        )
+    })))
 }
 
 /// `GET /api/v3/allOrders`
@@ -109,14 +115,12 @@ pub(super) fn all_orders(views: &Views, call: &Call<'_>) -> HistoryResult {
     let page = page(call.params, limit, from.map(|it| it.0))?;
     let accounts = &views.accounts;
     let account = accounts.account(owner.account).ok_or_else(ApiError::key)?;
-    let all = || accounts.orders_on(owner.account, owner.instrument);
-    let orders = all().filter(|order| page.holds(order.id.0, order.created));
-    let kept = bounded(orders, page.is_from_start, page.limit);
+    let kept = accounts.orders_in(owner.account, owner.instrument, &page);
 
     let evicted = account.gone(owner.instrument);
     let is_younger = |order: &Order| order.created > evicted.placed;
     let is_after_evicted = |from: OrderId| {
-        all().rfind(|order| order.id <= from).is_some_and(|order| is_younger(&order))
+        account.on(owner.instrument).is_some_and(|activity| activity.has_orders_from(from))
     };
     let is_complete = evicted.placed == Stamp(0)
         || page.start > evicted.placed
@@ -153,7 +157,7 @@ pub(super) fn all_order_lists(views: &Views, call: &Call<'_>) -> HistoryResult {
         return Err(ApiError::bad_combination());
     }
     let lists = account.lists.iter().filter(|it| page.holds(it.id.0, it.updated));
-    let kept = bounded(lists, page.is_from_start, page.limit);
+    let kept = page.cut(lists);
     let symbol = |it: &OrderList| {
         let instrument = views.market.instrument(it.instrument);
         instrument.map_or(Symbol::EMPTY, |it| it.definition.symbol)
@@ -197,29 +201,19 @@ pub(super) fn my_trades(views: &Views, call: &Call<'_>) -> HistoryResult {
         return Err(ApiError::bad_combination());
     }
     let account = views.accounts.account(owner.account).ok_or_else(ApiError::key)?;
-    let all =
-        || account.on(owner.instrument).into_iter().flat_map(|activity| activity.fills.iter());
-    let is_requested = |fill: &Fill| {
-        order.is_none_or(|order| fill.order == order) && page.holds(fill.trade.0, fill.stamp)
-    };
-    // Fills are in the order of their trades. If both sides of one are the account's own, the taker's comes first.
-    let kept = bounded(all().filter(is_requested), page.is_from_start, page.limit);
-
-    let evicted = account.gone(owner.instrument).filled;
-    let is_younger = |order: OrderId| {
-        let order = views.accounts.find(owner.account, owner.instrument, order);
-        order.is_some_and(|order| order.created > evicted)
-    };
-    let is_complete = evicted == Stamp(0)
-        || page.start > evicted
-        || order.is_some_and(is_younger)
-        || from.is_some_and(|from| all().next().is_some_and(|first| first.trade < from))
-        || !page.is_from_start && kept.len() == page.limit;
+    let found = views.accounts.fills_in(owner.account, owner.instrument, order, &page);
+    let kept = Vec::from_iter(found.fills.into_iter().map(|(fill, _)| fill));
     let unit = call.unit;
     let write = fill_writer(views, &owner);
-    if is_complete || !call.shared.has_history() {
+    if found.is_complete || !call.shared.has_history() {
+        // Without a range, a client asks only for the newest fills.
+        let has_range = has_span(params) || order.is_some() || from.is_some();
+        if has_range && !found.is_complete {
+            return Err(range_too_old("fills"));
+        }
         return Ok(HistoryResponse::Complete(Json::objects(unit, &kept, write)));
     }
+    let evicted = account.gone(owner.instrument).filled;
     let order = order.map_or(0, |order| order.0);
     let moment = point_after(views, evicted);
     Ok(HistoryResponse::Older(Box::new(move |store| {
@@ -230,7 +224,7 @@ pub(super) fn my_trades(views: &Views, call: &Call<'_>) -> HistoryResult {
         let known = fills.iter().map(|it| (it.trade, it.order)).collect::<BTreeSet<_>>();
         fills.extend(kept.into_iter().filter(|it| !known.contains(&(it.trade, it.order))));
         fills.sort_by_key(|fill| fill.trade);
-        let fills = bounded(fills.into_iter(), page.is_from_start, page.limit);
+        let fills = page.cut(fills.into_iter());
         Ok(Json::objects(unit, &fills, write))
     })))
 }

@@ -1,4 +1,4 @@
-//! The one route of Binance's margin API: the wallet of an account that may sell short, with its debts.
+//! The one route of Binance's margin API: the wallet of an account that may sell short, with its debts and its equity.
 
 use std::collections::BTreeSet;
 
@@ -11,6 +11,7 @@ use protocol::futures::mul_div;
 use protocol::{Amount, SCALE};
 
 use super::holdings::{BITCOIN, Totals};
+use crate::stock_account::write_stock_accounts;
 use binance_api::endpoint::Call;
 
 /// Binance shows this margin level for an account without debts.
@@ -26,10 +27,14 @@ pub(super) fn margin_account(views: &Views, call: &Call<'_>) -> Result<String, A
         ));
     }
     let in_bitcoin = Totals::of(views, account, BITCOIN);
+    let level = margin_level(views, account);
     Ok(Json::of(call.unit, |json| {
         json.flag_field("created", true);
         json.flag_field("borrowEnabled", true);
-        json.decimal_field("marginLevel", margin_level(views, account));
+        json.decimal_field("marginLevel", level);
+        // Every asset counts as collateral with its whole value.
+        json.decimal_field("collateralMarginLevel", level);
+        json.decimal_field("TotalCollateralValueInUSDT", Totals::of(views, account, "USDT").assets);
         json.decimal_field("totalAssetOfBtc", in_bitcoin.assets);
         json.decimal_field("totalLiabilityOfBtc", in_bitcoin.debts);
         json.decimal_field("totalNetAssetOfBtc", in_bitcoin.assets - in_bitcoin.debts);
@@ -39,24 +44,23 @@ pub(super) fn margin_account(views: &Views, call: &Call<'_>) -> Result<String, A
             json.flag_field(never, false);
         }
         json.text_field("accountType", "MARGIN_1");
-        json.array_field("userAssets", |json| write_assets(json, views, account));
+        write_assets(json, views, account);
+        json.array_field("stockAccounts", |json| write_stock_accounts(json, views, account));
     }))
 }
 
 fn write_assets(json: &mut Json, views: &Views, account: &Account) {
     let accounts = &views.accounts;
-    for (asset, name) in views.market.assets() {
+    json.objects_field("userAssets", views.market.assets(), |json, (asset, name)| {
         let balance = accounts.balance(account, asset);
-        json.object(|json| {
-            json.text_field("asset", name.as_str());
-            json.decimal_field("free", balance.free);
-            json.decimal_field("locked", balance.locked);
-            json.decimal_field("borrowed", accounts.short_sales.borrowed(account.id, asset));
-            // A fee is paid when it is charged.
-            json.decimal_field("interest", Amount::ZERO);
-            json.decimal_field("netAsset", accounts.net_balance(account, asset));
-        });
-    }
+        json.text_field("asset", name.as_str());
+        json.decimal_field("free", balance.free);
+        json.decimal_field("locked", balance.locked);
+        json.decimal_field("borrowed", accounts.short_sales.borrowed(account.id, asset));
+        // A fee is paid when it is charged.
+        json.decimal_field("interest", Amount::ZERO);
+        json.decimal_field("netAsset", accounts.net_balance(account, asset));
+    });
 }
 
 /// The value of the assets divided by that of the debts. Two currencies may have no rate, so the lowest level counts.

@@ -16,7 +16,6 @@ mod queries;
 mod tests;
 mod wallet;
 
-pub(crate) use identifiers::client_order_id;
 pub(crate) use wallet::WALLET_ENDPOINTS;
 
 /// The parameter readers of the order endpoints, for the command endpoints of other APIs.
@@ -93,12 +92,11 @@ fn prevented_weight(params: &Params<'_>) -> u32 {
 
 /// Every signed endpoint.
 pub(crate) const ENDPOINTS: &[Endpoint] = &[
-    signed(
+    Endpoint::command(
         Method::PlaceOrder,
         &["symbol", "side", "type"],
         ORDER,
-        weight::<1>,
-        Handler::Command(&OrderHandler(orders::place)),
+        &OrderHandler(orders::place),
     ),
     signed(
         Method::TestOrder,
@@ -107,19 +105,17 @@ pub(crate) const ENDPOINTS: &[Endpoint] = &[
         test_weight,
         Handler::Command(&OrderHandler(orders::test)),
     ),
-    signed(
+    Endpoint::command(
         Method::CancelOrder,
         &["symbol"],
         &["orderId", "origClientOrderId", "newClientOrderId", "cancelRestrictions"],
-        weight::<1>,
-        Handler::Command(&OrderHandler(orders::cancel)),
+        &OrderHandler(orders::cancel),
     ),
-    signed(
+    Endpoint::command(
         Method::CancelReplace,
         &["symbol", "side", "type", "cancelReplaceMode"],
         CANCEL_REPLACE,
-        weight::<1>,
-        Handler::Command(&OrderHandler(orders::cancel_replace)),
+        &OrderHandler(orders::cancel_replace),
     ),
     signed(
         Method::AmendOrder,
@@ -128,28 +124,20 @@ pub(crate) const ENDPOINTS: &[Endpoint] = &[
         weight::<AMEND_WEIGHT>,
         Handler::Command(&OrderHandler(orders::amend)),
     ),
-    signed(
-        Method::CancelAllOrders,
-        &["symbol"],
-        &[],
-        weight::<1>,
-        Handler::Command(&OrderHandler(orders::cancel_all)),
-    ),
-    signed(
+    Endpoint::command(Method::CancelAllOrders, &["symbol"], &[], &OrderHandler(orders::cancel_all)),
+    Endpoint::command(
         Method::PlaceLegacyOco,
         &["symbol", "side", "quantity", "price"],
         lists::PLAIN_OCO,
-        weight::<1>,
-        Handler::Command(&OrderHandler(lists::plain_oco)),
+        &OrderHandler(lists::plain_oco),
     ),
-    signed(
+    Endpoint::command(
         Method::PlaceOco,
         &["symbol", "side", "quantity", "aboveType", "belowType"],
         lists::OCO,
-        weight::<1>,
-        Handler::Command(&OrderHandler(lists::oco)),
+        &OrderHandler(lists::oco),
     ),
-    signed(
+    Endpoint::command(
         Method::PlaceOto,
         &[
             "symbol",
@@ -161,10 +149,9 @@ pub(crate) const ENDPOINTS: &[Endpoint] = &[
             "pendingQuantity",
         ],
         lists::OTO,
-        weight::<1>,
-        Handler::Command(&OrderHandler(lists::oto)),
+        &OrderHandler(lists::oto),
     ),
-    signed(
+    Endpoint::command(
         Method::PlaceOtoco,
         &[
             "symbol",
@@ -176,17 +163,15 @@ pub(crate) const ENDPOINTS: &[Endpoint] = &[
             "pendingAboveType",
         ],
         lists::OTOCO,
-        weight::<1>,
-        Handler::Command(&OrderHandler(lists::otoco)),
+        &OrderHandler(lists::otoco),
     ),
-    signed(
+    Endpoint::command(
         Method::PlaceOpo,
         &["symbol", "workingType", "workingSide", "workingQuantity", "pendingType", "pendingSide"],
         lists::OPO,
-        weight::<1>,
-        Handler::Command(&OrderHandler(lists::opo)),
+        &OrderHandler(lists::opo),
     ),
-    signed(
+    Endpoint::command(
         Method::PlaceOpoco,
         &[
             "symbol",
@@ -197,15 +182,13 @@ pub(crate) const ENDPOINTS: &[Endpoint] = &[
             "pendingAboveType",
         ],
         lists::OPOCO,
-        weight::<1>,
-        Handler::Command(&OrderHandler(lists::opoco)),
+        &OrderHandler(lists::opoco),
     ),
-    signed(
+    Endpoint::command(
         Method::CancelOrderList,
         &["symbol"],
         &["orderListId", "listClientOrderId", "newClientOrderId"],
-        weight::<1>,
-        Handler::Command(&OrderHandler(lists::cancel)),
+        &OrderHandler(lists::cancel),
     ),
     signed(
         Method::OrderStatus,

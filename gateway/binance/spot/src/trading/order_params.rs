@@ -184,7 +184,6 @@ fn time_in_force(
         (Some(Err(error)), _) if instrument.day.is_some() => {
             Err(with_stock_terms(*error, instrument))
         }
-        // This is not left to the engine, because a node of an older version could not read the command.
         (Some(Ok(stated)), true) if stated.needs_trading_days() => Err(no_trading_days()),
         (Some(_), false) => Err(ApiError::not_required(names.time_in_force)),
         (None, false) => Ok(TimeInForce::Gtc),

@@ -20,7 +20,7 @@ use binance_api::params::Params;
 /// `POST /api/v3/order`
 pub(super) fn place(state: &OrderState, call: &Call<'_>) -> CommandResult {
     let order = Reader::new(state, call)?.order()?;
-    let details = details::read(state, call.params, &order.request)?;
+    let details = details::read(call.params, &order.request)?;
     let kind = order.request.kind;
     let response = order_params::response_kind(call.params, kind)?;
     Ok((new_order(call.envelope(), order, details, false), Expect::Place { kind, response }))
@@ -29,7 +29,7 @@ pub(super) fn place(state: &OrderState, call: &Call<'_>) -> CommandResult {
 /// `POST /api/v3/order/test`
 pub(super) fn test(state: &OrderState, call: &Call<'_>) -> CommandResult {
     let order = Reader::new(state, call)?.order()?;
-    let details = details::read(state, call.params, &order.request)?;
+    let details = details::read(call.params, &order.request)?;
     let OrderRequest { kind, instrument, account, .. } = order.request;
     order_params::response_kind(call.params, kind)?;
     let with_rates = call.params.boolean("computeCommissionRates")?.unwrap_or(false);
@@ -151,7 +151,7 @@ pub(super) fn cancel_replace(state: &OrderState, call: &Call<'_>) -> CommandResu
         request,
         terms,
     };
-    let command = match details::read(state, params, &request)? {
+    let command = match details::read(params, &request)? {
         Some(details) => CancelReplaceWithDetails { plain, details }.into(),
         None => plain.into(),
     };

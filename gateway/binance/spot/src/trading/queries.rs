@@ -3,7 +3,7 @@
 use gateway_core::error::ApiError;
 use gateway_core::json::Json;
 use gateway_core::state::Views;
-use protocol::{ExecutionId, MILLISECOND_NS, PreventedMatchId, Stamp};
+use protocol::{ExecutionId, PreventedMatchId};
 
 use super::identifiers::{client_order_id, instrument, order_id, order_list_id};
 use crate::executions;
@@ -12,26 +12,12 @@ use binance_api::endpoint::Call;
 use binance_api::history_query::HistoryResponse;
 use binance_api::not_found::not_found;
 use binance_api::open_orders;
-use binance_api::params::Params;
 
 type QueryResult = Result<String, ApiError>;
 
 /// The default and the maximum number of items in a list.
 pub(super) const LIMIT_DEFAULT: usize = 500;
 pub(super) const LIMIT_MAX: usize = 1_000;
-
-/// A time parameter, in milliseconds or microseconds.
-pub(crate) fn stamp(params: &Params<'_>, name: &str) -> Result<Option<Stamp>, ApiError> {
-    Ok(params.integer(name)?.map(stamp_of))
-}
-
-/// A value from 10^14 on is in microseconds: as milliseconds it would be in the year 5138.
-pub(crate) const fn stamp_of(value: u64) -> Stamp {
-    match value < 100_000_000_000_000 {
-        true => Stamp(value.saturating_mul(MILLISECOND_NS)),
-        false => Stamp(value.saturating_mul(1_000)),
-    }
-}
 
 fn write_order(views: &Views, json: &mut Json, order: &Order) {
     let instrument = views.market.instrument(order.instrument);

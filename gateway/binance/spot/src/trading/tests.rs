@@ -360,7 +360,8 @@ fn query(core: &ViewCore, method: &str, query: &str, is_socket: bool) -> Result<
             }
             HistoryResponse::Candles(_)
             | HistoryResponse::Older(_)
-            | HistoryResponse::AwaitsCandles => {
+            | HistoryResponse::AwaitsCandles
+            | HistoryResponse::Blocking(_) => {
                 panic!("{method} asks for more than the views keep")
             }
         },

@@ -7,11 +7,9 @@ use gateway_core::exchange_info::shape::decimal_text;
 use gateway_core::json::Json;
 use gateway_core::state::OrderState;
 use gateway_core::state::Views;
-use marketdata::Instrument;
 use methods::Method;
 use protocol::Stamp;
 use protocol::command::{SetBnbBurn, key_permission};
-use protocol::rules::RULES_BNB;
 
 use super::holdings::{user_assets, wallet_balances};
 use super::identifiers::instrument;
@@ -26,12 +24,11 @@ pub(crate) const WALLET_ENDPOINTS: &[Endpoint] = &[
     signed_query(Method::TradeFees, &["symbol"], trade_fees),
     signed_query(Method::ApiRestrictions, &[], api_restrictions),
     signed_query(Method::BnbBurn, &[], bnb_burn),
-    signed(
+    Endpoint::command(
         Method::SetBnbBurn,
         &[],
         &["spotBNBBurn", "interestBNBBurn"],
-        weight::<1>,
-        Handler::Command(&OrderHandler(set_bnb_burn)),
+        &OrderHandler(set_bnb_burn),
     ),
     crate::market::query(Method::DelistSchedule, &[], &[], weight::<1>, delist_schedule),
     signed_query(Method::FundingAssets, &["asset", "needBtcValuation"], funding_assets),
@@ -52,17 +49,15 @@ fn trade_fees(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
     let account = call.account()?;
     let named =
         call.params.has("symbol").then(|| instrument(&views.market, call.params)).transpose()?;
-    let row = |json: &mut Json, instrument: &Instrument| {
-        let rates = views.accounts.rates(account, instrument.id);
-        json.object(|json| {
-            json.text_field("symbol", instrument.symbol());
-            json.text_field("makerCommission", &decimal_text(rates.maker.into()));
-            json.text_field("takerCommission", &decimal_text(rates.taker.into()));
-        });
+    let instruments = match named {
+        Some(instrument) => vec![instrument],
+        None => views.market.instruments().collect(),
     };
-    Ok(Json::list(call.unit, |json| match named {
-        Some(instrument) => row(json, instrument),
-        None => views.market.instruments().for_each(|it| row(json, it)),
+    Ok(Json::objects(call.unit, instruments, |json, instrument| {
+        let rates = views.accounts.rates(account, instrument.id);
+        json.text_field("symbol", instrument.symbol());
+        json.text_field("makerCommission", &decimal_text(rates.maker.into()));
+        json.text_field("takerCommission", &decimal_text(rates.taker.into()));
     }))
 }
 
@@ -104,9 +99,6 @@ fn set_bnb_burn(state: &OrderState, call: &Call<'_>) -> CommandResult {
     let spot = call.params.boolean("spotBNBBurn")?;
     if spot.is_none() && call.params.boolean("interestBNBBurn")?.is_none() {
         return Err(ApiError::either("spotBNBBurn", "interestBNBBurn"));
-    }
-    if state.rules_version < RULES_BNB {
-        return Err(ApiError::new(-1020, "This operation needs all nodes to be upgraded."));
     }
     let is_enabled = spot.unwrap_or_else(|| state.accounts.burns_bnb(account.id));
     let command = SetBnbBurn { envelope: call.envelope(), account: account.name, is_enabled };

@@ -19,6 +19,7 @@ const EVENTS: &[&str] = &[
     "outboundAccountPosition",
     "balanceUpdate",
     "externalLockUpdate",
+    "marginCall",
     report::EVENT,
 ];
 /// The execution types that a filter may name: `x` of an executionReport.

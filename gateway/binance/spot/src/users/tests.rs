@@ -48,6 +48,29 @@ fn a_listen_key_is_a_stream_of_its_connection() {
     assert_eq!(received(&users), "");
 }
 
+#[test]
+fn a_subscription_above_the_limit_is_rejected_and_the_others_stay() {
+    let mut users = Users::default();
+    let outbox = Arc::new(Outbox::new(OutboxLimits { messages_max: 9, bytes_max: 9_999 }));
+    let listener = |id| Listener {
+        outbox: Arc::clone(&outbox),
+        connection: 4,
+        wrap: Wrapper::Subscription(id),
+        unit: TimeUnit::Millisecond,
+        key: ApiKey::EMPTY,
+        sbe: None,
+        is_of_logon: false,
+        filter: Filter::default(),
+    };
+    let limit = SUBSCRIPTIONS_MAX as u32;
+    for id in 1..=limit {
+        users.subscribe(AccountId(id), listener(id)).unwrap();
+    }
+    let error = users.subscribe(AccountId(limit + 1), listener(limit + 1)).unwrap_err();
+    assert_eq!(error.code, -2042);
+    assert_eq!(users.of_connection(4).len(), SUBSCRIPTIONS_MAX);
+}
+
 /// Summarizes events as kind, subject and status.
 fn in_short(events: &[Value]) -> Vec<String> {
     let word = |event: &Value, name: &str| event[name].as_str().unwrap().to_owned();

@@ -7,6 +7,12 @@ use serde_json::json;
 use super::super::sbe_stream::ENTRIES_MAX;
 use super::*;
 
+#[derive(Clone, Copy)]
+enum Encoding {
+    Json,
+    Sbe,
+}
+
 fn market() -> TestMarket<Streams> {
     TestMarket::new(Streams::new(&Options::default()))
 }
@@ -187,8 +193,13 @@ fn each_encoding_has_only_its_own_streams() {
     for name in ["btcusdt@bookTicker", "btcusdt@depth@100ms", "btcusdt@aggTrade", "!bookTicker"] {
         clients.push(subscribe(&mut market, Encoding::Sbe, name));
     }
+    let served = [
+        subscribe(&mut market, Encoding::Json, "btcusdt@bookTicker"),
+        subscribe(&mut market, Encoding::Sbe, "btcusdt@bestBidAsk"),
+    ];
     let mut random = Random::new(1);
     (0..50).for_each(|_| market.run_random(&mut random));
+    assert!(served.iter().all(|client| !client.frames().is_empty()));
     assert!(clients.iter().all(|client| client.frames().is_empty()));
 }
 

@@ -1,5 +1,6 @@
 //! Streams over venues: imbalances and the consolidated book.
 
+use gateway_core::state::publishers::FeedPublisher;
 use gateway_core::state::venues::LogState;
 use protocol::FeedState;
 use serde_json::json;

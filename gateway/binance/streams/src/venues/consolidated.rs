@@ -111,10 +111,7 @@ impl<'a> ConsolidatedView<'a> {
                     json.text_field(name, text);
                 }
                 let [.., update_name, included_name] = names;
-                match update {
-                    Some(update) => json.number_field(update_name, update),
-                    None => json.null_field(update_name),
-                }
+                json.field_or_null(update_name, update, Json::number_field);
                 json.flag_field(included_name, self.is_included(index));
             });
         };

@@ -170,14 +170,10 @@ impl<'a> BookRow<'a> {
     }
 
     pub fn write_times(&self, json: &mut Json) {
-        let Some((update, event_time, receive_time)) = self.last_update else {
-            return ["lastUpdateId", "eventTime", "receiveTime"]
-                .into_iter()
-                .for_each(|it| json.null_field(it));
-        };
-        json.number_field("lastUpdateId", update);
-        json.time_field("eventTime", event_time);
-        json.time_field("receiveTime", receive_time);
+        let last = self.last_update;
+        json.field_or_null("lastUpdateId", last.map(|(update, ..)| update), Json::number_field);
+        json.field_or_null("eventTime", last.map(|(_, event, _)| event), Json::time_field);
+        json.field_or_null("receiveTime", last.map(|(.., received)| received), Json::time_field);
     }
 
     /// The fields of an object of `GET /feed/v1/obi`.
@@ -282,12 +278,9 @@ pub fn write_channels(json: &mut Json, channels: impl Iterator<Item = FeedChanne
 /// Writes the best bid and ask as `["price","quantity"]`, or null for an empty side.
 pub fn write_best(json: &mut Json, names: [&str; 2], best: BestLevels, scales: (u8, u8)) {
     for (name, level) in names.into_iter().zip([best.bid, best.ask]) {
-        match level {
-            Some(FeedLevel { price, quantity }) => {
-                json.array_field(name, |json| write_level(json, (price, quantity), scales))
-            }
-            None => json.null_field(name),
-        }
+        json.field_or_null(name, level, |json, name, FeedLevel { price, quantity }| {
+            json.array_field(name, |json| write_level(json, (price, quantity), scales));
+        });
     }
 }
 
@@ -307,15 +300,10 @@ fn write_level(json: &mut Json, (price, quantity): (u64, u128), scales: (u8, u8)
 }
 
 fn scaled(json: &mut Json, name: &str, units: Option<u128>, places: u8) {
-    match units {
-        Some(units) => json.scaled_field(name, units, places),
-        None => json.null_field(name),
-    }
+    json.field_or_null(name, units, |json, name, units| json.scaled_field(name, units, places));
 }
 
 fn twelve_decimals(json: &mut Json, name: &str, units: Option<i128>) {
-    match units {
-        Some(units) => json.fixed_field(name, units, RATIO_DECIMALS as usize),
-        None => json.null_field(name),
-    }
+    let places = RATIO_DECIMALS as usize;
+    json.field_or_null(name, units, |json, name, units| json.fixed_field(name, units, places));
 }

@@ -282,38 +282,24 @@ fn of_several_limits_the_one_that_ends_last_counts() {
 }
 
 #[test]
-fn programs_on_one_machine_count_apart() {
+fn only_signers_and_own_tools_on_this_machine_count_apart_from_their_address() {
     let key = ApiKey::new("abc").unwrap();
     let far = IpAddr::V4(Ipv4Addr::new(192, 0, 2, 1));
     let mapped = IpAddr::V6(Ipv4Addr::LOCALHOST.to_ipv6_mapped());
     let (v4, v6) = (IpAddr::V4(Ipv4Addr::LOCALHOST), IpAddr::V6(Ipv6Addr::LOCALHOST));
-    let (owner, named, address) =
-        (ClientId::Key(key), ClientId::Named(key), ClientId::Address(far));
-    for (connection, here) in (7..).zip([v4, v6, mapped]) {
-        let peer = PeerId { address: here, connection, limits_by_address: false };
-        assert_eq!(ClientId::of(peer, Some(key)), owner);
-        assert_eq!(ClientId::of(peer, None), ClientId::Connection(connection));
-        assert_eq!(ClientId::unproven(peer, Some(key)), named);
-        assert_eq!(ClientId::unproven(peer, None), ClientId::Connection(connection));
-        let peer = PeerId { address: far, ..peer };
+    for (connection, address) in (7..).zip([v4, v6, mapped]) {
+        let by_address = ClientId::Address(address.to_canonical());
+        let bot = PeerId { address, connection, limits_by_address: false, is_own_tool: false };
+        let tool = PeerId { is_own_tool: true, ..bot };
+        assert_eq!(ClientId::of(bot, Some(key)), ClientId::Key(key));
+        assert_eq!(ClientId::of(bot, None), by_address);
+        assert_eq!(ClientId::of(PeerId { limits_by_address: true, ..bot }, Some(key)), by_address);
+        assert_eq!(ClientId::of(tool, None), ClientId::Connection(connection));
         for key in [Some(key), None] {
-            assert_eq!(ClientId::of(peer, key), address);
-            assert_eq!(ClientId::unproven(peer, key), address);
+            assert_eq!(ClientId::of(PeerId { address: far, ..bot }, key), ClientId::Address(far));
+            assert_eq!(ClientId::of(PeerId { address: far, ..tool }, key), ClientId::Address(far));
         }
     }
-}
-
-#[test]
-fn who_names_a_key_of_somebody_else_is_held_and_its_owner_goes_on() {
-    let (rules, mut usage) = (weight_rules(1), Usage::default());
-    let key = ApiKey::new("abc").unwrap();
-    assert!(usage.charge(&rules, &ClientId::Named(key), 1, at(0)).is_ok());
-    for _ in 0..=REJECTIONS_MAX * 2 {
-        let rejection = usage.charge(&rules, &ClientId::Named(key), 1, at(0)).unwrap_err();
-        assert_eq!(status(&rejection), 429);
-    }
-    assert!(usage.charge(&rules, &ClientId::Key(key), 1, at(0)).is_ok());
-    assert_eq!(usage.bans(at(0)), []);
 }
 
 #[test]

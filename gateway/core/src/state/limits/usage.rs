@@ -31,44 +31,36 @@ pub struct PeerId {
     pub connection: u64,
     /// Whether it is counted by its address even on loopback.
     pub limits_by_address: bool,
+    /// The request says that it is from the web UI or from one of outcry's commands.
+    pub is_own_tool: bool,
 }
 
-/// A rate-limit key. Clients on one machine share its address, and must not use up each other's limits. So on
-/// loopback a signed request counts for its API key. Any other request counts for its connection, or for the
-/// API key that it names without a valid signature.
+/// A rate-limit key. Requests count for their address, as at Binance. Programs on this machine share one address, so
+/// there are two exceptions on loopback: a signed request counts for its API key, and an unsigned one of outcry's own
+/// tools for its connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum ClientId {
-    /// Never an IPv4 address written as IPv6. Loopback only with `server.limits_by = "address"`.
+    /// Never an IPv4 address written as IPv6.
     Address(IpAddr),
     Key(ApiKey),
     Connection(u64),
-    /// A key that was named without a valid signature. It is counted separately, so its owner is not
-    /// affected.
-    Named(ApiKey),
 }
 
 impl ClientId {
+    /// Anybody can name a key, so `signed_by` must be proved by a signature.
     #[inline]
     pub fn of(peer: PeerId, signed_by: Option<ApiKey>) -> ClientId {
         let address = peer.address.to_canonical();
         match signed_by {
-            _ if peer.limits_by_address || !address.is_loopback() => ClientId::Address(address),
-            Some(key) => ClientId::Key(key),
-            None => ClientId::Connection(peer.connection),
+            Some(key) if address.is_loopback() && !peer.limits_by_address => ClientId::Key(key),
+            None if address.is_loopback() && peer.is_own_tool => {
+                ClientId::Connection(peer.connection)
+            }
+            _ => ClientId::Address(address),
         }
     }
 
-    /// Returns the rate-limit key of a client that has not proved that it owns the API key it names.
-    #[inline]
-    pub fn unproven(peer: PeerId, named: Option<ApiKey>) -> ClientId {
-        match ClientId::of(peer, named) {
-            ClientId::Key(key) => ClientId::Named(key),
-            other => other,
-        }
-    }
-
-    /// A ban must not affect other clients, and anybody can name a key. A connection is closed instead of
-    /// banned.
+    /// A connection is closed instead of banned.
     const fn may_be_banned(&self) -> bool {
         matches!(self, ClientId::Address(_) | ClientId::Key(_))
     }
@@ -78,7 +70,7 @@ impl fmt::Display for ClientId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             ClientId::Address(address) => address.fmt(f),
-            ClientId::Key(key) | ClientId::Named(key) => key.fmt(f),
+            ClientId::Key(key) => key.fmt(f),
             ClientId::Connection(number) => write!(f, "connection {number}"),
         }
     }

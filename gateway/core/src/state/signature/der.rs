@@ -3,7 +3,7 @@
 
 use protocol::KeyKind;
 use spki::der::Decode;
-use spki::der::asn1::{AnyRef, SequenceOf, UintRef};
+use spki::der::asn1::{AnyRef, UintRef};
 use spki::{ObjectIdentifier, SubjectPublicKeyInfoRef};
 
 use super::invalid_key::{InvalidKey, RSA_BITS_MAX, RSA_BITS_MIN};
@@ -66,9 +66,12 @@ fn check_rsa(key: &[u8]) -> Result<(), InvalidKey> {
 
 /// Modulus and exponent: both above 0, and without leading zero bytes.
 fn rsa_numbers(key: &[u8]) -> Option<(&[u8], &[u8])> {
-    let numbers = SequenceOf::<UintRef<'_>, 2>::from_der(key).ok()?;
-    let positive = |at| numbers.get(at).map(UintRef::as_bytes).filter(|it| *it != [0]);
-    positive(0).zip(positive(1))
+    let sequence = AnyRef::from_der(key).ok()?;
+    let numbers = sequence.sequence(|fields| {
+        Ok::<_, spki::der::Error>([UintRef::decode(fields)?, UintRef::decode(fields)?])
+    });
+    let [modulus, exponent] = numbers.ok()?.map(|number| number.as_bytes());
+    (modulus != [0] && exponent != [0]).then_some((modulus, exponent))
 }
 
 /// Returns the bit length of a number that has no leading zero bytes.

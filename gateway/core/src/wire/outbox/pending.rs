@@ -33,6 +33,8 @@ pub struct PendingResponse {
     outbox: Arc<Outbox>,
     /// The number of its reserved place.
     place: Option<u64>,
+    /// The queue's count of entries when it last reserved a place.
+    entries_count: u64,
     pause: Option<ReadPause>,
 }
 
@@ -40,12 +42,25 @@ impl PendingResponse {
     #[inline]
     pub fn of(outbox: &Arc<Outbox>) -> PendingResponse {
         outbox.pending_count.fetch_add(1, Ordering::Relaxed);
-        PendingResponse { outbox: Arc::clone(outbox), place: None, pause: None }
+        PendingResponse { outbox: Arc::clone(outbox), place: None, entries_count: 0, pause: None }
     }
 
     /// Reserves the next place in the queue, unless it has one. Later messages wait for this response.
     pub fn reserve_place(&mut self) {
-        self.place.get_or_insert_with(|| self.outbox.lock().reserve());
+        if self.place.is_none() {
+            let mut queue = self.outbox.lock();
+            self.place = Some(queue.reserve());
+            self.entries_count = queue.entries_count();
+        }
+    }
+
+    /// Reserves the place that it has released, if no message has passed it. Returns whether it has the place.
+    pub fn regain_place(&mut self) -> bool {
+        let mut queue = self.outbox.lock();
+        if self.place.is_none() && queue.entries_count() == self.entries_count {
+            self.place = Some(queue.reserve());
+        }
+        self.place.is_some()
     }
 
     /// Lets later messages pass. The response must then show a later moment, or none.
@@ -59,7 +74,7 @@ impl PendingResponse {
 
     /// Whether its client has left, or its connection is being closed.
     pub fn is_abandoned(&self) -> bool {
-        self.outbox.is_abandoned.load(Ordering::Relaxed) || self.outbox.is_closed()
+        self.outbox.is_abandoned() || self.outbox.is_closed()
     }
 
     /// Sets whether the connection's later requests wait for this response.

@@ -458,8 +458,20 @@ components:
         a: { type: string }
         f: { $ref: "#/components/schemas/Decimal" }
         l: { $ref: "#/components/schemas/Decimal" }
+        borrowed: { $ref: "#/components/schemas/Decimal", description: The debt; only for an account that may sell short }
+    StockMarginCall:
+      description: A short seller's equity in this currency is below the maintenance margin, or covers it again
+      type: object
+      required: [e, E, a, isMet, equity, maintenanceMargin]
+      properties:
+        e: { type: string }
+        E: { $ref: "#/components/schemas/Time" }
+        a: { type: string }
+        isMet: { type: boolean }
+        equity: { $ref: "#/components/schemas/Decimal" }
+        maintenanceMargin: { $ref: "#/components/schemas/Decimal" }
     BalanceUpdate:
-      description: A deposit or a withdrawal
+      description: A deposit, a withdrawal or a borrow fee
       type: object
       required: [e, E, a, d, T]
       properties:
@@ -468,6 +480,7 @@ components:
         a: { type: string }
         d: { $ref: "#/components/schemas/Decimal" }
         T: { $ref: "#/components/schemas/Time" }
+        borrowFeeOf: { type: string, description: The stock's symbol; only for a borrow fee }
     ListStatus:
       type: object
       required: [e, E, s, g, c, l, L, r, C, T, O]

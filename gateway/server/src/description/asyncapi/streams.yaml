@@ -137,6 +137,8 @@
         payload: { type: object, properties: { subscriptionId: { type: integer }, event: { $ref: "#/components/schemas/AccountPosition" } } }
       balanceUpdate:
         payload: { type: object, properties: { subscriptionId: { type: integer }, event: { $ref: "#/components/schemas/BalanceUpdate" } } }
+      marginCall:
+        payload: { type: object, properties: { subscriptionId: { type: integer }, event: { $ref: "#/components/schemas/StockMarginCall" } } }
       listStatus:
         payload: { type: object, properties: { subscriptionId: { type: integer }, event: { $ref: "#/components/schemas/ListStatus" } } }
       eventStreamTerminated:

@@ -82,16 +82,18 @@
         left: { type: array, items: { type: string }, description: Every step that was not done }
     Refusal:
       type: object
-      required: [e, E, number, account, method, asked, code, msg, check]
+      required: [e, E, number, account, method, asked, code, msg, text, check]
       properties:
         e: { enum: [refusal] }
         E: { $ref: "#/components/schemas/Time" }
         number: { type: integer }
         account: { type: [string, "null"] }
         method: { type: string }
+        isFutures: { type: boolean }
         asked: { type: object }
         code: { type: integer }
         msg: { type: string }
+        text: { type: string, description: "The reason, for people" }
         check: { type: [string, "null"] }
     Cluster:
       description: The cluster as this node sees it. A node is a learner while it joins.
@@ -330,7 +332,7 @@
             properties:
               number: { type: integer }
               time: { type: integer }
-              via: { type: string, enum: [rest, socket, stream, fault] }
+              via: { type: string, enum: [rest, socket, stream, fix, fault] }
               account: { type: string }
               request: { type: string }
               params: { type: string }
@@ -338,6 +340,7 @@
               code: { type: integer }
               response: { type: string }
               isSilent: { type: boolean, description: The subscribed stream can never send. }
+              isRejected: { type: boolean, description: A FIX request was rejected. It may have no code. }
         newest: { type: integer }
         lost: { type: integer }
     BotProblem:
@@ -543,7 +546,7 @@
           type: array
           items: { type: object, required: [date, time], properties: { date: { type: string }, time: { type: string } } }
         holidayRules: { enum: [NYSE, NONE], description: NONE if it is left out }
-        tradingDays: { type: boolean, description: Stays as it is if it is left out }
+        tradingDays: { type: boolean, description: "If it is left out, it stays as it is. A stock's first calendar that closes has them" }
         dailyPriceLimit: { $ref: "#/components/schemas/Decimal" }
     NewPhase:
       type: object
@@ -555,14 +558,13 @@
       required: [price]
       properties:
         price: { $ref: "#/components/schemas/Price" }
-        cancelOrders: { type: boolean, description: Cancels the symbol's open orders first }
+        cancelOrders: { type: boolean, description: Cancels the symbol's open orders first. Required if some would trade or trigger at the price }
     LastCloseSet:
       type: object
       required: [canceled, openOrders]
       properties:
         canceled: { type: integer }
         openOrders: { type: integer }
-        warning: { type: string, description: Only if orders are still open }
     EndOfDay:
       description: With `date`, a repeated request cannot end a second day.
       type: object

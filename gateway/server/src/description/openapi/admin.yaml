@@ -668,6 +668,21 @@
         "404": { $ref: "#/components/responses/NotFound" }
         "500": { $ref: "#/components/responses/Broken" }
         "503": { $ref: "#/components/responses/Unavailable" }
+  /admin/v1/reasons:
+    get:
+      operationId: adminReasons
+      tags: [Admin]
+      summary: Why orders were closed without being filled, by order id
+      security: [{ Token: [] }]
+      parameters:
+        - { name: orders, in: query, description: "Up to 500 order ids, with commas between them", schema: { $ref: "#/components/schemas/Text" } }
+      responses:
+        "200": { description: Success, content: { application/json: { schema: { type: object, additionalProperties: { type: string } } } } }
+        "400": { $ref: "#/components/responses/Refused" }
+        "401": { $ref: "#/components/responses/NoToken" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
+        "404": { $ref: "#/components/responses/NotFound" }
+        "503": { $ref: "#/components/responses/Unavailable" }
   /admin/v1/risk:
     get:
       operationId: adminRisk

@@ -122,13 +122,13 @@
     get:
       operationId: marginAccount
       tags: [Other APIs]
-      summary: The balances and debts of an account that may sell short. Other accounts get -3003
+      summary: The balances, debts and equity of an account that may sell short. Other accounts get -3003
       security: [{ Key: [], Signature: [] }]
       parameters:
         - $ref: "#/components/parameters/timestamp"
         - $ref: "#/components/parameters/recvWindow"
       responses:
-        "200": { description: Success, content: { application/json: { schema: { type: object } } } }
+        "200": { description: Success, content: { application/json: { schema: { $ref: "#/components/schemas/MarginAccount" } } } }
         "400": { $ref: "#/components/responses/Refused" }
         "401": { $ref: "#/components/responses/NoSuchKey" }
         "418": { $ref: "#/components/responses/Banned" }

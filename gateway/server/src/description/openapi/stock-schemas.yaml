@@ -1,3 +1,11 @@
+    MarginAccount:
+      description: Binance's cross margin account, with `stockAccounts` added.
+      type: object
+      additionalProperties: true
+      required: [userAssets, stockAccounts]
+      properties:
+        userAssets: { type: array, items: { type: object } }
+        stockAccounts: { type: array, items: { $ref: "#/components/schemas/StockAccount" } }
     StockAccount:
       description: An account's cash in one currency, and its stocks that are quoted in that currency.
       type: object

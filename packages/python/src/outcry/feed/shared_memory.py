@@ -12,7 +12,7 @@ from outcry.feed.update import FeedError, Message, Selection
 
 class SharedMemory:
     def __init__(self, data: str, sources: Sequence[str], selection: Selection) -> None:
-        command = [str(outcry.binary()), "feed", "read", f"--data={data}", f"--depth={selection.depths}"]
+        command = [str(outcry.binary()), "feed", "read", f"--data={data}", f"--obi-depth={selection.depths}"]
         command += [f"--levels={selection.levels}"] if selection.levels else []
         command += ["--trades"] if selection.has_trades else []
         command += ["--", *sources]

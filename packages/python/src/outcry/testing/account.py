@@ -14,7 +14,7 @@ from urllib.parse import urlencode
 
 from outcry.testing.amounts import Number, text
 from outcry.testing.connection import Connection, Refused, escaped
-from outcry.testing.venue import api_symbol
+from outcry.testing.names import api_symbol
 
 if TYPE_CHECKING:
     from outcry.testing.server import Running
@@ -118,9 +118,10 @@ class Account:
         return names[symbol]
 
     def _public(self, path: str, **parameters: Any) -> Any:
-        """The same for market data. Its weight is counted per connection, so each request closes its own."""
+        """The same for market data. A tool's weight is counted per connection, so each request closes its own."""
         self._check_market()
-        connection, headers = self.server._connection, {"x-mbx-apikey": self._unlimited_key[0]}
+        connection = self.server._connection
+        headers = {"x-mbx-apikey": self._unlimited_key[0], "user-agent": "outcry/testing"}
         route, query = self._route(path, parameters)
         try:
             return connection.call("GET", f"{route}?{urlencode(query)}", headers)

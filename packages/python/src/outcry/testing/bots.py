@@ -8,7 +8,10 @@ import shlex
 import signal
 import subprocess
 import tempfile
+import warnings
 from collections.abc import Mapping, Sequence
+
+from outcry.testing.isolation import NOT_ISOLATED, WAY_OUT, Isolation
 
 STOP_SECONDS_MAX = 2.0
 OUTPUT_BYTES_SHOWN = 4000
@@ -18,20 +21,26 @@ class Bot:
     """The bot has its own process group, so that stopping it also stops its children."""
 
     def __init__(
-        self, command: Sequence[str | os.PathLike[str]], env: Mapping[str, str], cwd: str | os.PathLike[str] | None
+        self,
+        command: Sequence[str],
+        env: Mapping[str, str],
+        cwd: str | os.PathLike[str] | None,
+        isolation: Isolation | None,
     ) -> None:
-        if isinstance(command, str):
-            raise TypeError(f"pass the command as a list: {shlex.split(command)}")
-        self.command = shlex.join(os.fspath(word) for word in command)
+        self.command = shlex.join(command)
+        self._isolation = isolation
         self._output = tempfile.TemporaryFile()
         self._final_output = ""
+        env = {**os.environ, "PYTHONUNBUFFERED": "1", **env}
         try:
+            if isolation:
+                command, env = isolation.wrap(command, env, cwd)
             self.process = subprocess.Popen(
-                command, env={**os.environ, "PYTHONUNBUFFERED": "1", **env}, cwd=cwd, start_new_session=True,
+                command, env=env, cwd=cwd, start_new_session=True,
                 stdin=subprocess.DEVNULL, stdout=self._output, stderr=self._output,
             )
         except BaseException:
-            self._output.close()
+            self._close()
             raise
 
     def output(self) -> str:
@@ -42,7 +51,17 @@ class Bot:
         start = max(os.fstat(file).st_size - OUTPUT_BYTES_SHOWN, 0)
         return os.pread(file, OUTPUT_BYTES_SHOWN, start).decode(errors="replace")
 
+    def isolation_problem(self) -> str | None:
+        """What its isolation has kept it from, and the next step."""
+        if self._isolation is None:
+            return None
+        if self.process.poll() == NOT_ISOLATED:
+            return f"`{self.command}` could not be isolated: remove the cause that it printed, or {WAY_OUT}"
+        unreachable = self._isolation.unreachable()
+        return unreachable and f"`{self.command}` {unreachable}"
+
     def stop(self) -> None:
+        """Also warns of `isolation_problem`, because a test may pass although a part of the bot did not work."""
         if self._output.closed:
             return
         # macOS denies a signal to a group whose processes have all exited.
@@ -52,5 +71,12 @@ class Bot:
         with contextlib.suppress(ProcessLookupError, PermissionError):
             os.killpg(self.process.pid, signal.SIGKILL)
         self.process.wait()
+        self._close()
+        if problem := self.isolation_problem():
+            warnings.warn(problem, stacklevel=1)
+
+    def _close(self) -> None:
+        if self._isolation:
+            self._isolation.close()
         self._final_output = self.output()
         self._output.close()

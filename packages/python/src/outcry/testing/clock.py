@@ -7,6 +7,7 @@ import re
 import time
 from collections.abc import Iterator
 from datetime import date, datetime, timedelta, timezone
+from decimal import Decimal
 from typing import TYPE_CHECKING, Any, Union
 
 from outcry.testing.connection import Refused
@@ -22,6 +23,7 @@ Speed = Union[float, str]
 """Recorded seconds per real second, or "max"."""
 
 _DAY_MS = 86_400_000
+_DURATION_PART = r"([0-9]+(?:\.[0-9]+)?)(ms|[smhdw])"
 _UNITS_MS = {"ms": 1, "s": 1000, "m": 60_000, "h": 3_600_000, "d": _DAY_MS, "w": 7 * _DAY_MS}
 # Weekly candles begin on Mondays, and 1970 began on a Thursday.
 _FIRST_MONDAY_MS = 4 * _DAY_MS
@@ -141,9 +143,9 @@ def _orders_from(state: dict[str, Any]) -> int | None:
 def duration_ms(duration: Duration) -> int:
     if isinstance(duration, timedelta) and duration >= timedelta(0):
         return duration // _MILLISECOND
-    if isinstance(duration, str) and (parts := re.fullmatch(r"([0-9]+)(ms|[smhdw])", duration)):
-        return int(parts[1]) * _UNITS_MS[parts[2]]
-    raise ValueError(f'{duration!r} is not a duration: pass a whole number with ms, s, m, h, d or w, as in "5m"')
+    if isinstance(duration, str) and re.fullmatch(f"({_DURATION_PART})+", duration):
+        return int(sum(Decimal(count) * _UNITS_MS[unit] for count, unit in re.findall(_DURATION_PART, duration)))
+    raise ValueError(f'{duration!r} is not a duration: pass a number with ms, s, m, h, d or w, as in "1h30m"')
 
 
 def time_ms(moment: Time) -> int:

@@ -5,12 +5,14 @@ from __future__ import annotations
 import contextlib
 import inspect
 import os
+import shlex
 import subprocess
 import sys
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from decimal import Decimal
 from types import TracebackType
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any, Literal, TypeVar
+from urllib.parse import urlsplit
 
 from outcry.testing import report, waiting
 from outcry.testing.account import Account
@@ -18,15 +20,21 @@ from outcry.testing.amounts import Number, positive, text
 from outcry.testing.bots import Bot
 from outcry.testing.connection import Connection, Refused, escaped
 from outcry.testing.faults import Fault, Hit, rule_of
+from outcry.testing.isolation import WAY_OUT, Isolation
 from outcry.testing.lane import Lane
 from outcry.testing.market import Market
+from outcry.testing.names import FILTER_FIELDS, VOLATILITY_AUCTION_SECONDS, api_symbol, check_names
 from outcry.testing.trader import Trader
-from outcry.testing.venue import FILTER_FIELDS, VOLATILITY_AUCTION_SECONDS, check_names
 
 if TYPE_CHECKING:
     from outcry.testing.server import Running
 
 T = TypeVar("T")
+Levels = Sequence[tuple[Number, Number]]
+
+
+def _level_texts(levels: Levels) -> list[list[str]]:
+    return [[text(price), text(quantity)] for price, quantity in levels]
 
 
 class Exchange(Trader):
@@ -40,6 +48,7 @@ class Exchange(Trader):
         self._faults: list[Fault] = []
         self._bots: list[Bot] = []
         self._undo: dict[str, dict[str, Any]] = {}
+        self._before_restarts: list[str] = []
         self._moved_contracts: set[str] = set()
         self._cleanup = contextlib.ExitStack()
         self._is_closed = False
@@ -95,17 +104,36 @@ class Exchange(Trader):
         *,
         env: Mapping[str, str] | None = None,
         cwd: str | os.PathLike[str] | None = None,
-        isolate: bool | Sequence[str] = False,
+        forward: int | Sequence[int] = (),
+        isolate: bool | Sequence[str] | None = None,
     ) -> subprocess.Popen[bytes]:
         """Starts a process with `environment`. It is stopped with the test, and a failed test shows its output.
 
-        `isolate` runs it under `outcry exec`. It is `True`, or a list of flags such as `["--forward", "5432"]`.
+        It is isolated: Binance's URLs lead to the exchange, and nothing else is reachable but the local TCP ports in
+        `forward`. `isolate` is `False` to leave it this machine's network, or a list of flags of `outcry exec`.
         """
-        if isolate is not False and not isinstance(command, str):
-            flags = [] if isolate is True else isolate
-            command = [self.server._program(), "exec", "--url", self.http, *flags, "--", *command]
-        self._bots.append(Bot(command, {**self.environment, **(env or {})}, cwd))
+        if isinstance(command, str):
+            raise TypeError(f"pass the command as a list: {shlex.split(command)}")
+        if not command:
+            raise ValueError('the command is empty: pass a list such as [sys.executable, "bot.py"]')
+        words = [os.fspath(word) for word in command]
+        ports = [forward] if isinstance(forward, int) else list(forward)
+        isolation = None if isolate is False else self._isolation(isolate, ports)
+        self._bots.append(Bot(words, {**self.environment, **(env or {})}, cwd, isolation))
         return self._bots[-1].process
+
+    def _isolation(self, isolate: bool | Sequence[str] | None, ports: Sequence[int]) -> Isolation:
+        if not all(isinstance(port, int) and 0 < port < 2**16 for port in ports):
+            raise ValueError("`forward` takes TCP ports of localhost, as in forward=[5432]")
+        if isolate is None and self.server._extras.itch:
+            raise RuntimeError(
+                f"the ITCH feed does not reach an isolated bot: pass isolate=True if it needs no feed, or {WAY_OUT}"
+            )
+        # A test may give its bot the server's own address in place of its lane.
+        own_ports = [urlsplit(self.server.http).port] if self._lane else []
+        flags = [f"--forward={port}" for port in [*own_ports, *ports]]
+        flags += isolate if isinstance(isolate, Sequence) else []
+        return Isolation(self.server._program(), self.environment, flags)
 
     def wait_for(self, condition: Callable[[], T], timeout: float = 10) -> T:
         """Calls `condition` until its result is true, and returns that. A failed assertion in it counts as false.
@@ -215,6 +243,30 @@ class Exchange(Trader):
     def _check_not_recorded(self, symbol: str) -> None:
         if symbol in self._recorded_symbols():
             raise RuntimeError(f"the recording sets the prices and fills of {symbol}: move `exchange.clock` instead")
+
+    # The generated venues of the option `feed`. Each call returns when a subscriber can see its effect.
+
+    def set_imbalance(self, symbol: str, imbalance: Number | float, *, venue: str = "generated") -> None:
+        """Gives a book this imbalance at every depth, from -1 to 1. `venue` is by default both."""
+        self._set_venue_book(venue, symbol, {"imbalance": str(imbalance)})
+
+    def set_book(self, symbol: str, *, bids: Levels, asks: Levels, venue: str = "generated") -> None:
+        """Replaces a venue's book with these prices and quantities. `venue` is by default both."""
+        self._set_venue_book(venue, symbol, {"bids": _level_texts(bids), "asks": _level_texts(asks)})
+
+    def _set_venue_book(self, venue: str, symbol: str, book: Mapping[str, Any]) -> None:
+        path = f"venues/{escaped(venue)}/books/{escaped(api_symbol(symbol))}"
+        self._admin("PUT", path, book)
+        self._undo[path] = {}
+
+    def start_outage(self, venue: str, kind: Literal["silence", "gap", "disconnect"]) -> None:
+        """Makes a venue fall silent, skip an update or disconnect. Its books are not synced until `end_outage`."""
+        path = f"venues/{escaped(venue)}/outage"
+        self._admin("PUT", path, {"outage": kind})
+        self._undo[path] = {"outage": "none"}
+
+    def end_outage(self, venue: str) -> None:
+        self._admin("PUT", f"venues/{escaped(venue)}/outage", {"outage": "none"})
 
     # The venue
 
@@ -351,6 +403,8 @@ class Exchange(Trader):
             fault._end()
         if self._lane:
             self._lane.requests()
+        # The exchange keeps requests and rejections only until it stops.
+        self._before_restarts += [*report.of_exchange(self, with_orders=False), "the exchange was restarted"]
 
     def _after_restart(self) -> None:
         if self._lane:
@@ -365,10 +419,10 @@ class Exchange(Trader):
 
     def report(self) -> str:
         """The bot's requests and output, the rejections, the hits of fault rules, and `explain` of the orders."""
-        return report.failure(self)
+        return report.text_of(self, with_orders=True)
 
     def _activity(self) -> str:
-        return report.activity(self)
+        return report.text_of(self, with_orders=False)
 
     def _failed_bot(self) -> bool:
         return bool(self._bots) and (self._bots[-1].process.poll() or 0) > 0
@@ -390,8 +444,10 @@ class Exchange(Trader):
                 removals.callback(fault.remove)
 
     def _stop_bots(self) -> None:
-        for bot in self._bots:
-            bot.stop()
+        # A warning of one bot may be raised as an error.
+        with contextlib.ExitStack() as stops:
+            for bot in reversed(self._bots):
+                stops.callback(bot.stop)
 
     def _repay_debts(self) -> None:
         """In a market that is kept, a loan would use up borrowable shares, and its buy-in would trade later."""

@@ -10,7 +10,7 @@ from types import TracebackType
 from typing import TYPE_CHECKING, Any
 
 from outcry.testing.connection import Refused, escaped
-from outcry.testing.venue import check_names
+from outcry.testing.names import check_names
 
 if TYPE_CHECKING:
     from outcry.testing.exchange import Exchange

@@ -8,7 +8,6 @@ from typing import TYPE_CHECKING, Any
 from urllib.parse import urlsplit
 
 from outcry.testing.connection import Connection, Refused, escaped
-from outcry.testing.subscriptions import Subscription, Subscriptions
 
 if TYPE_CHECKING:
     from outcry.testing.server import Running
@@ -23,7 +22,6 @@ class Lane:
         self._server = server
         self._name = name
         self._requests: deque[dict[str, Any]] = deque(maxlen=REQUESTS_KEPT)
-        self._subscriptions = Subscriptions()
         self._open({})
 
     def reopen(self) -> None:
@@ -52,8 +50,6 @@ class Lane:
         """All requests, each with its response once that was sent."""
         path = f"lanes/{escaped(self._name)}/record"
         while self.is_open and (entries := self._server._admin("GET", f"{path}?after={self._last_entry}")["entries"]):
-            if entries[0]["number"] > self._last_entry + 1:
-                self._subscriptions.forget()
             for entry in entries:
                 self._read(entry)
             self._last_entry = entries[-1]["number"]
@@ -67,13 +63,7 @@ class Lane:
             raise ValueError(f"no request is named {method!r}: use a method of the WebSocket API, such as {similar}")
         return found
 
-    def silent_subscriptions(self) -> list[Subscription]:
-        """The streams that the bot has subscribed to, and of which it has received no event since."""
-        self.requests()
-        return self._subscriptions.silent()
-
     def _read(self, entry: dict[str, Any]) -> None:
-        self._subscriptions.read(entry)
         if entry["kind"] == "request":
             request = {name: entry.get(name) for name in ("time", "via", "method", "params")}
             request.update(status=None, body=None, rule=None)

@@ -63,8 +63,9 @@ class Market:
         upper = Decimal(day.get("upperLimit") or 0)
         if upper and not lower <= price <= upper:
             raise RuntimeError(
-                f"the daily limit of {self.symbol} allows {lower.normalize():f} to {upper.normalize():f}: move the "
-                "price within it, and call end_day(), after which the limit is measured from that price"
+                f"the daily limit of {self.symbol} allows {lower.normalize():f} to {upper.normalize():f}: start "
+                f'the stock there with symbols={{"{self.symbol}": {{"price": {price.normalize():f}}}}}, or move '
+                "the price within the limit and call end_day(), after which the limit is measured from that price"
             )
 
     def _auction(self) -> Mapping[str, Any]:

@@ -3,15 +3,14 @@
 from __future__ import annotations
 
 import json
-import os
 import shutil
 import subprocess
 import tempfile
 import time
-from collections.abc import Sequence
 from pathlib import Path
 
 from outcry.testing.extras import Extras
+from outcry.testing.launch import Launch
 
 START_SECONDS_MAX = 30.0
 # A recording is read once before the exchange starts.
@@ -25,16 +24,17 @@ SETTINGS = ("log.durability=async", "log.segment_bytes=1048576", "server.rate_li
 class Process:
     """The demo in a new temporary folder. It can be stopped and started again on the same data."""
 
-    def __init__(self, program: str, options: Sequence[str], configuration: str, extras: Extras) -> None:
+    def __init__(self, launch: Launch, extras: Extras) -> None:
         self.folder = Path(tempfile.mkdtemp(prefix="outcry-test-"))
         self.data = self.folder / "data"
         self.is_kept = False
-        self._program = program
+        self._program = launch.program
         self._extras = extras
-        self._options = list(options)
+        settings = [*SETTINGS, f"demo.extras={extras.setting}", "data.private=true"]
+        self._options = [*(f"--set={setting}" for setting in settings), *launch.arguments]
         self._child: subprocess.Popen[bytes] | None = None
-        if configuration:
-            (self.folder / "outcry.toml").write_text(configuration, encoding="utf-8")
+        if launch.configuration:
+            (self.folder / "outcry.toml").write_text(launch.configuration, encoding="utf-8")
             self._options += ["--config", str(self.folder / "outcry.toml")]
 
     def start(self, port: int) -> tuple[str, str]:
@@ -44,11 +44,9 @@ class Process:
         command = [self._program, "serve", "--demo", "--with-parent", "--listen", f"127.0.0.1:{port}"]
         command += ["--data", str(self.data), "--ready-file", str(ready), *self._options]
         self._extras.prepare(self.data)
-        # A variable, because an older program would reject the setting.
-        env = {**os.environ, "OUTCRY_DEMO_EXTRAS": self._extras.setting, "OUTCRY_DATA_PRIVATE": "true"}
         with (self.folder / "log").open("ab") as log:
             # The server exits when its standard input closes, which happens when this process exits.
-            self._child = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=log, stderr=log, env=env)
+            self._child = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=log, stderr=log)
         end = time.monotonic() + (RECORDING_START_SECONDS_MAX if "--market" in command else START_SECONDS_MAX)
         while not ready.exists():
             if self._child.poll() is not None or time.monotonic() > end:

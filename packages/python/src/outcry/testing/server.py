@@ -9,19 +9,18 @@ import os
 import time
 from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
-from types import TracebackType
 from typing import Any
 from urllib.parse import urlsplit
 
 from outcry import binary
-from outcry.testing import recording, venue
+from outcry.testing import launch
 from outcry.testing.account import FUNDS, Account, Stock
 from outcry.testing.amounts import Number
 from outcry.testing.clock import Duration, Speed, Time
 from outcry.testing.connection import Connection, escaped
 from outcry.testing.exchange import Exchange
 from outcry.testing.extras import Extras
-from outcry.testing.process import SETTINGS, Process
+from outcry.testing.process import Process
 
 COUNTERPARTY_BALANCE = 10_000_000_000
 STOCK_CASH = 1_000_000
@@ -181,11 +180,20 @@ class Running:
         if chosen is not None:
             return chosen
         if not may_sell_short and not self._is_stock_exchange():
-            return FUNDS
+            has_recorded_stock = not self._stocks().keys().isdisjoint(self._others._recorded_symbols())
+            return self._recording_funds() if has_recorded_stock else FUNDS
         stocks = self._stocks()
         cash = {stock.currency: STOCK_CASH for stock in stocks.values()}
         shares = {stock: quantity for stock, quantity in STOCK_SHARES.items() if stock in stocks}
         return cash if may_sell_short else {**shares, **cash}
+
+    def _recording_funds(self) -> Mapping[str, Number]:
+        """Holdings of the base asset would add their own profit to the bot's."""
+        recorded = self._others._recorded_symbols()
+        symbols = self._others._public("exchangeInfo")["symbols"]
+        assets = [known["quoteAsset"] for known in symbols if known["symbol"] in recorded]
+        assets += [contract["wallet"] for symbol, contract in self._contracts().items() if symbol in recorded]
+        return dict.fromkeys(assets, RECORDING_FUNDS)
 
     def _is_stock_exchange(self) -> bool:
         return 0 < len(self._lendable_symbols()) == len(self._instruments())
@@ -232,7 +240,7 @@ class Server(Running):
     `rate_limits`: true for Binance's, or as in `{"weight_per_minute": 100}`. `funds`: the default balances of accounts.
     `tls`: also serve `https` and `wss`. `itch`: send the ITCH feed. `stocks`: list stocks in place of crypto pairs.
     `symbols` then takes stocks too, as in `{"ACME": {"price": 150}}`. `short_sales`: accounts may sell stocks short,
-    and start with cash alone.
+    and start with cash alone. `feed`: as `outcry serve --feed`; generated venues stand still until the test moves them.
 
     `market`: a recording to play, or `"generated"`. Its clock waits for `exchange.clock`, unless `speed` is given. The
     options after it are the flags of `outcry serve` with the same names.
@@ -246,7 +254,7 @@ class Server(Running):
         short_sales: bool = False,
         settings: Sequence[str] = (),
         program: str | os.PathLike[str] | None = None,
-        symbols: venue.Symbols | None = None,
+        symbols: launch.Symbols | None = None,
         fees: Mapping[str, Number] | None = None,
         rate_limits: bool | Mapping[str, int] = False,
         config: str | os.PathLike[str] | None = None,
@@ -254,7 +262,8 @@ class Server(Running):
         tls: bool = False,
         itch: bool = False,
         funds: Mapping[str, Number] | None = None,
-        market: recording.Paths | None = None,
+        feed: str | Sequence[str] | None = None,
+        market: launch.Paths | None = None,
         from_: Time | None = None,
         to: Time | None = None,
         symbol: str | Sequence[str] | None = None,
@@ -270,42 +279,41 @@ class Server(Running):
         volatility: Number | None = None,
         trend: Number | None = None,
         hours: str | None = None,
-        adjust: bool = False,
+        timezone: str | None = None,
+        dated_by: str | None = None,
+        adjust: bool | None = None,
     ) -> None:
-        if short_sales and not stocks and config is None:
-            raise ValueError("only stocks can be sold short: also pass stocks=True")
-        limits = rate_limits if isinstance(rate_limits, Mapping) else {}
-        configuration = venue.configuration(
-            symbols or {}, fees or {}, limits, has_stocks=stocks, has_bots=bots, is_generated=market == "generated"
-        )
-        if stocks and market is not None:
-            symbol = recording.played_stocks(market, symbol, symbols or {})
-        if config is not None and configuration:
-            raise ValueError("`config` replaces `symbols`, `fees` and own rate limits: move them into that file")
-        enforced = [] if rate_limits is False else ["server.rate_limits=true"]
-        options = [word for setting in (*SETTINGS, *enforced, *settings) for word in ("--set", setting)]
-        options += [] if bots else ["--no-bots"]
-        options += ["--stocks"] if stocks else []
-        options += ["--short-sales"] if short_sales else []
-        options += [] if config is None else ["--config", os.path.abspath(config)]
-        playback = {"from": from_, "to": to, "symbol": symbol, "speed": speed, "latency": latency, "seed": seed}
+        playback = {"from": from_, "to": to, "speed": speed, "latency": latency, "seed": seed, "mark": mark}
         book = {"spread": spread, "slippage": slippage, "depth": depth}
         prices = {"funding-rate": funding_rate, "volatility": volatility, "trend": trend}
-        of_stocks = {"hours": hours, "adjust": adjust or None}
-        options += recording.arguments(market, {**playback, **book, **prices, **of_stocks})
-        if (futures or mark) and market is None:
-            raise ValueError("`futures` and `mark` can only be used with a recording: pass its path as `market`")
-        options += ["--futures"] if futures else []
-        options += [] if mark is None else ["--mark", os.path.abspath(mark)]
+        of_stocks = {"hours": hours, "timezone": timezone, "dated-by": dated_by}
+        own_limits = launch.texts(rate_limits) if isinstance(rate_limits, Mapping) else {}
+        options = {
+            "bots": bool(bots),
+            "stocks": bool(stocks),
+            "shortSales": bool(short_sales),
+            "symbols": [(name, launch.texts(terms)) for name, terms in (symbols or {}).items()],
+            "fees": launch.texts(fees or {}),
+            "rateLimits": None if rate_limits is False else own_limits,
+            "config": None if config is None else os.path.abspath(config),
+            "settings": list(settings),
+            "feed": launch.names(feed),
+            "market": None if market is None else launch.recordings(market),
+            "symbol": launch.names(symbol),
+            "futures": bool(futures),
+            "adjust": adjust,
+            "playback": launch.flags({**playback, **book, **prices, **of_stocks}),
+        }
+        self._launch = launch.launch_of(os.fspath(program or binary()), options)
         self._is_recorded = market is not None
         self._has_stocks = stocks
         self._extras = Extras(tls=tls, itch=itch)
-        self._recipe = (os.fspath(program or binary()), options, configuration, self._extras)
         self._is_shared, self._is_used, self._users = shared, False, 0
-        self._process = Process(*self._recipe)
+        self._process = Process(self._launch, self._extras)
         try:
             super().__init__(*self._process.start(0), lanes=True, short_sales=short_sales)
             self._funds = self._recording_funds() if funds is None and self._is_recorded else funds
+            self._wait_for_venues()
         except BaseException:
             self._process.remove()
             self._extras.remove()
@@ -314,28 +322,17 @@ class Server(Running):
     def _is_stock_exchange(self) -> bool:
         return self._has_stocks
 
-    def _recording_funds(self) -> Mapping[str, Number]:
-        """Holdings of the base asset would add their own profit to the bot's."""
-        recorded, symbols = self._others._recorded_symbols(), self._others._public("exchangeInfo")["symbols"]
-        assets = [it["quoteAsset"] for it in symbols if it["symbol"] in recorded]
-        assets += [it["wallet"] for symbol, it in self._contracts().items() if symbol in recorded]
-        return dict.fromkeys(assets, RECORDING_FUNDS)
-
     @property
     def data(self) -> Path:
         """The data folder of the current market."""
         return self._process.data
-
-    @property
-    def _folder(self) -> Path:
-        return self._process.folder
 
     def log(self) -> str:
         """The server's output so far."""
         return self._process.log()
 
     def _program(self) -> str:
-        return self._recipe[0]
+        return self._launch.program
 
     def explain(self, order_id: int) -> str:
         return self._process.explain(str(order_id))
@@ -362,11 +359,17 @@ class Server(Running):
     def _start_again(self) -> None:
         self._disconnect()
         self._connect(*self._process.start(urlsplit(self.http).port or 0))
+        self._wait_for_venues()
+
+    def _wait_for_venues(self) -> None:
+        """The response comes when all books are synced."""
+        if self._launch.steers_venues:
+            self._admin("PUT", "venues/generated/outage", {"outage": "none"})
 
     def _acquire(self) -> Callable[[], None]:
         if self._is_used and self._users == 0 and not self._is_shared:
             self._process.remove()
-            self._process = Process(*self._recipe)
+            self._process = Process(self._launch, self._extras)
             self._start_again()
             self._open_market()
             self._is_used = False
@@ -391,7 +394,5 @@ class Server(Running):
     def __enter__(self) -> Server:
         return self
 
-    def __exit__(
-        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
-    ) -> None:
+    def __exit__(self, *_: object) -> None:
         self.stop()

@@ -6,10 +6,7 @@ use protocol::command::*;
 use protocol::instrument::{AssetName, Symbol};
 use protocol::random::Random;
 use protocol::*;
-use replication::{
-    ClockReading, CommandLogOptions, Durability, LeadError, MemberStatus, NodeId, SingleNode,
-    VirtualClock,
-};
+use replication::{ClockReading, CommandLogOptions, Durability, NodeId, SingleNode, VirtualClock};
 use store::segment::Identity;
 use store::{Error, SimDisk};
 
@@ -72,26 +69,12 @@ impl Replication for LossyReplication {
         Ok(())
     }
 
-    fn link(&mut self, _: NodeId, _: bool) {}
-
-    fn lead(&mut self, to: NodeId) -> Result<(), LeadError> {
-        self.log.lead(to)
-    }
-
-    fn request_read_index(&mut self, request_id: u64) {
-        self.log.request_read_index(request_id);
-    }
-
     fn advance(&mut self, send: &mut dyn FnMut(NodeId, &[u8])) -> Result<(), Error> {
         self.log.advance(send)
     }
 
     fn status(&self) -> Status {
         self.log.status()
-    }
-
-    fn members(&self) -> Vec<MemberStatus> {
-        self.log.members()
     }
 
     fn durable_position(&self) -> u64 {

@@ -157,3 +157,22 @@ fn stalled_tls_handshakes_keep_no_node_out_and_are_closed() {
         assert_eq!(peer.read(&mut nodes, 1), None);
     }
 }
+
+#[test]
+fn a_node_that_joins_through_one_that_requires_encryption_closes_its_plain_links() {
+    let listeners = listeners(3);
+    let node = |at: usize, cluster, encryption| {
+        let options = options(&listeners, at, cluster, "secret");
+        start(&listeners[at], TransportOptions { encryption, ..options })
+    };
+    let mut nodes = vec![node(1, 0, Encryption::Auto), node(2, 0, Encryption::Off)];
+    until(&mut nodes, "a plain link", |nodes| nodes[0].count(&OwnedEvent::Linked) > 0);
+    assert_eq!(nodes[0].transport.encryption(), Encryption::Preferred);
+    nodes.push(node(0, 7, Encryption::Required));
+    until(&mut nodes, "the rejection of the plain node", |nodes| {
+        let transport = &nodes[0].transport;
+        transport.is_encrypted(NodeId(1))
+            && transport.rejection(NodeId(3)) == Some(LinkRejection::EncryptionOffThere)
+    });
+    assert_eq!(nodes[0].transport.encryption(), Encryption::Required);
+}

@@ -191,13 +191,7 @@ impl Cluster {
         let (node, message) = (*node, Message::parse(&bytes));
         if let Some(Request { ids, mut kind }) = connection.handle_message(&message, clocks) {
             let node_state = &self.nodes[node];
-            kind.adapt(
-                &message,
-                &node_state.market,
-                &node_state.accounts,
-                connection.account,
-                RULES_VERSION,
-            );
+            kind.adapt(&message, &node_state.market, &node_state.accounts, connection.account);
             let envelope = (connection.id.number, connection.received());
             match kind {
                 RequestKind::Status(it) => connection
@@ -344,7 +338,7 @@ pub(super) fn apply(
     for event in events {
         market.apply(event, command.stamp);
         accounts.apply(event, command.stamp);
-        store.apply(event, command, accounts, market);
+        store.apply(event, command, accounts, market, RULES_VERSION);
     }
 }
 

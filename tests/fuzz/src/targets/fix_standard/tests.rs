@@ -223,6 +223,7 @@ fn log_on(store: &mut Store, account: AccountId, name: &str, number: u32) {
         &command,
         &accounts,
         &Market::new(History::default()),
+        engine::RULES_VERSION,
     );
 }
 

@@ -44,7 +44,8 @@ impl Proxies {
         std::fs::write(&certificate, CERTIFICATE).unwrap();
         let key = PrivateKeyDer::from_pem_slice(KEY).unwrap();
         let chain = vec![CertificateDer::from_pem_slice(CERTIFICATE).unwrap()];
-        let config = ServerConfig::builder().with_no_client_auth();
+        let config = ServerConfig::builder_with_provider(tls::provider());
+        let config = config.with_safe_default_protocol_versions().unwrap().with_no_client_auth();
         let config = config.with_single_cert(chain, key).unwrap();
         let acceptor = TlsAcceptor::from(Arc::new(config));
         let [tls, proxy] = [(), ()].map(|()| {
@@ -144,5 +145,5 @@ fn a_venue_is_reached_through_a_proxy_and_under_tls_and_only_by_whom_they_trust(
     // The stream and a snapshot for each book.
     assert!(requests.len() >= 4 && requests.iter().all(|it| *it == target), "{requests:?}");
     until_reason(&proxies.feed("feed:secret@", None), "certificate");
-    until_reason(&proxies.feed("feed:wrong@", Some(&proxies.certificate)), "407");
+    until_reason(&proxies.feed("feed:wrong@", Some(&proxies.certificate)), "407 Who are you");
 }

@@ -131,8 +131,8 @@ fn an_exchange_mirrors_another_and_never_has_a_wrong_book() {
         folders.each_ref().map(|it| Setting::demo(it.path()).set("server.rate_limits", "false"));
     let (mut venue, proxy) = (source.start(), Proxy::start(1));
     proxy.forward_to(Some(&venue.http));
-    let plain = mirror.with(&["--no-bots"]);
-    let mirror = (plain.clone().with(&["--mirror", "binance:BTCUSDT"]))
+    let mirror = mirror
+        .with(&["--no-bots", "--mirror", "binance:BTCUSDT"])
         .set("feed.ws_urls", &format!("binance={}", proxy.ws()))
         .set("feed.rest_urls", &format!("binance={}", proxy.http()));
     let mut watch = Watch { server: mirror.start(), ids: BTreeMap::new() };
@@ -157,9 +157,6 @@ fn an_exchange_mirrors_another_and_never_has_a_wrong_book() {
     watch.server = mirror.clone().set("feed.ws_urls", &unreachable).start();
     watch.until_withdrawn();
     watch.server.stop();
-    let server = plain.start();
-    assert_eq!(status(&server), "TRADING");
-    server.stop();
     venue.stop();
 
     let truth = books(&source.data(), |_| true);

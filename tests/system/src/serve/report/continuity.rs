@@ -85,7 +85,7 @@ fn retention_waits_for_a_report_until_it_is_forgotten() {
     assert!(error.contains("Report into an empty database"), "{error}");
     // A new report starts with the balances and open orders of that time.
     let anew = format!("sqlite:{}", folder.path("anew.db"));
-    let late = folder.report(&["--url", &anew]).unwrap().unwrap().progress;
+    let late = folder.report(&["--database", &anew]).unwrap().unwrap().progress;
     assert!(late.first_sequence > complete.sequence, "{late:?}");
     check_ledger(&target(&anew));
     assert!(!rows(&target(&anew), &ORDERS).is_empty());
@@ -101,12 +101,12 @@ fn tables_of_another_exchange_or_history_stay_as_they_are() {
     one.trade(12_000);
     one.report(&[]).unwrap();
     let before = rows(&one.file(), &TRADES);
-    let error = other.report(&["--url", &url]).unwrap_err();
+    let error = other.report(&["--database", &url]).unwrap_err();
     assert!(error.contains("belongs to another exchange"), "{error}");
     fs::rename(one.path("data"), one.path("later")).unwrap();
     fs::rename(one.path("backup"), one.path("data")).unwrap();
     let url = format!("sqlite:{}", one.path("later/report.db"));
-    let error = one.report(&["--url", &url]).unwrap_err();
+    let error = one.report(&["--database", &url]).unwrap_err();
     assert!(error.contains("as after a restore"), "{error}");
     assert!(rows(&target(&url), &TRADES) == before);
 }
@@ -168,7 +168,7 @@ fn a_database_elsewhere_is_reached_over_tls() {
     let certificate =
         test_support::repository_path("tests/system/src/serve/feed_live/certificate.pem");
     let setting = format!("report.certificates={}", certificate.display());
-    folder.report(&["--url", &url, "--set", &setting]).unwrap();
+    folder.report(&["--database", &url, "--set", &setting]).unwrap();
     folder.report(&[]).unwrap();
     let there = Target::parse(&url, Path::new(""), Some(&certificate)).unwrap();
     let here = folder.file();

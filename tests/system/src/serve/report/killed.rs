@@ -92,7 +92,7 @@ fn exchange(folder: &Path, start: u64, responses: &Arc<AtomicU64>) -> Child {
 
 fn report(folder: &Path, url: &str) -> Process {
     let data = data(folder);
-    let arguments = ["run", "report", "--data", data.to_str().unwrap(), "--url", url];
+    let arguments = ["run", "report", "--data", data.to_str().unwrap(), "--database", url];
     Process::start(&arguments, &folder.join("report.log"))
 }
 

@@ -15,7 +15,7 @@ const ORDERS_EACH: usize = 20;
 
 fn report(setting: &Setting, url: &str, log: &Path) -> Process {
     let data = setting.data();
-    Process::start(&["run", "report", "--data", data.to_str().unwrap(), "--url", url], log)
+    Process::start(&["run", "report", "--data", data.to_str().unwrap(), "--database", url], log)
 }
 
 #[test]

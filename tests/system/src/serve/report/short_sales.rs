@@ -54,7 +54,9 @@ impl Expected {
                 assert_eq!(self.assets[&charged.asset], "USDT");
                 *self.fees.entry(charged.date.into()).or_default() += charged.fee;
             }
-            Event::MarginCalled(call) if call.account == self.account => self.margin_calls += 1,
+            Event::MarginCalled(call) if call.account == self.account && !call.is_met() => {
+                self.margin_calls += 1
+            }
             Event::BuyInSet(buy_in)
                 if buy_in.account == self.account
                     && buy_in.order != OrderId::NONE

@@ -1,0 +1,189 @@
+//! The comparison of a followed book with that of a new connection, at the same update.
+
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
+use std::time::{Duration, Instant};
+
+use feed::adapter::{Venue, is_proof_of_wrong_book};
+use marketdata::{FeedBook, FeedSource, LevelBook};
+use protocol::feed::FeedState;
+use protocol::{FeedEvent, Side};
+
+use super::finding::{Finding, decimal};
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Role {
+    Followed,
+    Fresh,
+}
+
+/// A book at one update.
+struct KeptBook {
+    book: FeedBook,
+    scales: (u8, u8),
+    received: Instant,
+}
+
+#[derive(Default)]
+pub(super) struct BookComparison {
+    /// The books of each [`Role`] by update, from the comparison's start until its result or its timeout.
+    kept: Option<[BTreeMap<u64, KeptBook>; 2]>,
+    /// The update of the followed book's snapshot. Two equal snapshots would prove nothing about its stream.
+    snapshot: Option<u64>,
+    is_loading_snapshot: bool,
+    result: Option<Finding>,
+    /// The last reason why a feed was out of sync.
+    problem: Option<String>,
+}
+
+impl BookComparison {
+    pub(super) fn has_snapshot(&self) -> bool {
+        self.snapshot.is_some()
+    }
+
+    pub(super) fn begin(&mut self) {
+        if self.has_snapshot() && self.result.is_none() {
+            self.kept = Some(Default::default());
+        }
+    }
+
+    pub(super) fn is_waiting(&self) -> bool {
+        self.kept.is_some()
+    }
+
+    /// Call it after `change` was applied to `source`.
+    pub(super) fn apply(
+        &mut self,
+        role: Role,
+        change: &FeedEvent,
+        source: &FeedSource,
+        venue: &dyn Venue,
+    ) {
+        match change {
+            FeedEvent::FeedStatusChanged(status) if !status.reason.is_empty() => {
+                let reason = status.reason.as_str();
+                self.problem = Some(reason.to_owned());
+                // The feed repairs such a book, so no later comparison would show it.
+                if is_proof_of_wrong_book(reason) {
+                    self.end(Finding::Differs(reason.to_owned()));
+                }
+            }
+            // A feed also asks for a snapshot of a synced book, if that gets no updates.
+            FeedEvent::FeedBookReset(_) if role == Role::Followed => {
+                self.is_loading_snapshot = !has_book(source) || !venue.has_only_snapshots();
+            }
+            FeedEvent::FeedBookCommitted(committed) => {
+                if role == Role::Followed && std::mem::take(&mut self.is_loading_snapshot) {
+                    self.snapshot = Some(committed.update);
+                }
+                self.offer(role, source);
+            }
+            _ => {}
+        }
+    }
+
+    /// Keeps the source's book, and compares it if the other feed has had the same update.
+    pub(super) fn offer(&mut self, role: Role, source: &FeedSource) {
+        let Some(kept) = &mut self.kept else { return };
+        let Some(book) = source.book().filter(|book| book.update != 0 && has_book(source)) else {
+            return;
+        };
+        let update = book.update;
+        let Entry::Vacant(entry) = kept[role as usize].entry(update) else { return };
+        entry.insert(KeptBook {
+            book: book.clone(),
+            scales: source.scales(),
+            received: Instant::now(),
+        });
+        let [Some(followed), Some(fresh)] = kept.each_ref().map(|books| books.get(&update)) else {
+            return;
+        };
+        match compare(followed, fresh) {
+            Ok(levels) if levels == 0 || self.snapshot == Some(update) => {}
+            Ok(levels) => self.end(Finding::Right(format!("{levels} levels at update {update}"))),
+            Err(difference) => {
+                self.end(Finding::Differs(format!("at update {update}, {difference}")))
+            }
+        }
+    }
+
+    fn end(&mut self, finding: Finding) {
+        self.result = Some(finding);
+        self.kept = None;
+    }
+
+    pub(super) fn finding(&self, delay_max: Duration) -> Finding {
+        if let Some(finding) = self.result.clone().or_else(|| self.missed_change(delay_max)) {
+            return finding;
+        }
+        let last_update = self.last_followed().map(|followed| followed.book.update);
+        let reason = match (&self.problem, self.snapshot) {
+            (Some(problem), _) => problem,
+            (None, None) => "the venue has sent no book",
+            (None, snapshot) if snapshot == last_update => {
+                "no update has followed the snapshot: check for longer, or a busier symbol"
+            }
+            (None, Some(_)) => "no fresh snapshot could be compared at the same update",
+        };
+        Finding::NotChecked(reason.to_owned())
+    }
+
+    fn last_followed(&self) -> Option<&KeptBook> {
+        self.kept.as_ref()?[Role::Followed as usize].values().next_back()
+    }
+
+    /// A change that the venue has shown to the new connection, and that is overdue at the followed one.
+    fn missed_change(&self, delay_max: Duration) -> Option<Finding> {
+        let followed = self.last_followed()?;
+        let last = followed.book.update;
+        let fresh = self.kept.as_ref()?[Role::Fresh as usize].values();
+        let mut overdue =
+            fresh.filter(|fresh| fresh.book.update > last && fresh.received.elapsed() > delay_max);
+        overdue.find_map(|fresh| {
+            let difference = compare(followed, fresh).err()?;
+            let update = fresh.book.update;
+            Some(Finding::Missing(format!("update {update} has not come in time, so {difference}")))
+        })
+    }
+}
+
+fn has_book(source: &FeedSource) -> bool {
+    matches!(source.state(), FeedState::Synced | FeedState::Stale)
+}
+
+/// Returns the number of levels that both books know, or the first difference.
+fn compare(followed: &KeptBook, fresh: &KeptBook) -> Result<usize, String> {
+    let mut compared = 0;
+    for (side, name) in [(Side::Buy, "bid"), (Side::Sell, "ask")] {
+        let levels = followed.known_levels(side).zip(fresh.known_levels(side));
+        for (rank, (ours, theirs)) in (1..).zip(levels) {
+            if ours != theirs {
+                let [ours, theirs] =
+                    [ours, theirs].map(|level| level.unwrap_or("missing".to_owned()));
+                return Err(format!(
+                    "{name} {rank} is {ours} in the feed, and {theirs} at the venue"
+                ));
+            }
+            compared += usize::from(ours.is_some());
+        }
+    }
+    Ok(compared)
+}
+
+impl KeptBook {
+    /// The levels down to where the book is complete, and then `None` if the venue has no others. They are text,
+    /// because two books may have different scales.
+    fn known_levels(&self, side: Side) -> impl Iterator<Item = Option<String>> {
+        let end = self.book.complete_to(side);
+        let is_known = move |price: u64| {
+            end.is_none_or(|end| if side == Side::Buy { price >= end } else { price <= end })
+        };
+        let (price_scale, quantity_scale) = self.scales;
+        let levels = self.book.levels(side).take_while(move |(price, _)| is_known(*price));
+        let texts = levels.map(move |(price, quantity)| {
+            let price = decimal(price.into(), price_scale);
+            Some(format!("{} at {price}", decimal(quantity, quantity_scale)))
+        });
+        texts.chain(end.is_none().then_some(None))
+    }
+}

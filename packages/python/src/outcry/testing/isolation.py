@@ -1,0 +1,95 @@
+"""Runs a bot under `outcry exec`, where it reaches only its exchange, and reads which other hosts it has tried."""
+
+from __future__ import annotations
+
+import contextlib
+import errno
+import fcntl
+import os
+import shutil
+import subprocess
+import tempfile
+import time
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+
+WAY_OUT = "pass isolate=False, with which the bot can reach real venues"
+NOT_ISOLATED = 125
+"""The exit status of `outcry exec` if it has not started the bot."""
+CHECK_SECONDS_MAX = 30.0
+FINISH_SECONDS_MAX = 10.0
+POLL_SECONDS = 0.005
+HOSTS_SHOWN = 20
+# `outcry exec` sets these to the exchange's address.
+_URL_VARIABLES = ("BASE_HTTP", "BASE_WS")
+
+
+class Isolation:
+    """The isolation of one bot. `program` is `outcry`, and `flags` are further ones of `outcry exec`."""
+
+    def __init__(self, program: str, environment: Mapping[str, str], flags: Sequence[str]) -> None:
+        command = [program, "exec", "--check"]
+        check = subprocess.run(command, capture_output=True, timeout=CHECK_SECONDS_MAX, check=False)
+        if check.returncode != 0:
+            cause = check.stderr.decode(errors="replace").strip().removeprefix("outcry: ")
+            raise RuntimeError(f"{cause}; or {WAY_OUT}")
+        self._urls = {name: environment[name] for name in _URL_VARIABLES}
+        self._folder = Path(tempfile.mkdtemp(prefix="outcry-bot-hosts-"))
+        self._record = self._folder / "blocked-hosts"
+        self._record.touch()
+        self._hosts: list[str] = []
+        # The bot may have another working folder.
+        found = os.path.abspath(shutil.which(program) or program)
+        self._exec = [found, "exec", "--url", self._urls["BASE_HTTP"], "--blocked-hosts", str(self._record), *flags]
+
+    def wrap(
+        self, command: Sequence[str], env: Mapping[str, str], cwd: str | os.PathLike[str] | None
+    ) -> tuple[list[str], dict[str, str]]:
+        """Returns the command and the variables that start this bot isolated."""
+        _require_program(command[0], env, cwd)
+        own_urls = [f"{name}={env[name]}" for name, url in self._urls.items() if env[name] != url]
+        set_own_urls = ["env", *own_urls] if own_urls else []
+        return [*self._exec, "--", *set_own_urls, *command], {**env, **self._urls}
+
+    def unreachable(self) -> str | None:
+        """Names the hosts that the bot has tried in vain, and the next step."""
+        hosts = self._read_hosts()
+        if not hosts:
+            return None
+        more = f" and {len(hosts) - HOSTS_SHOWN} more" if len(hosts) > HOSTS_SHOWN else ""
+        return (
+            f"could not reach {', '.join(hosts[:HOSTS_SHOWN])}{more}, because it is isolated: "
+            "for a server on this machine, pass forward=[PORT] to start_bot(), as with --forward"
+        )
+
+    def _read_hosts(self) -> list[str]:
+        with contextlib.suppress(FileNotFoundError):
+            self._hosts = sorted(set(self._record.read_text(errors="replace").splitlines()))
+        return self._hosts
+
+    def close(self) -> None:
+        """Call it when the bot has ended. `unreachable()` stays available."""
+        end = time.monotonic() + FINISH_SECONDS_MAX
+        while self._is_being_written() and time.monotonic() < end:
+            time.sleep(POLL_SECONDS)
+        self._read_hosts()
+        shutil.rmtree(self._folder, ignore_errors=True)
+
+    def _is_being_written(self) -> bool:
+        """`outcry exec` holds a lock on the file until it has written the bot's last attempt."""
+        with self._record.open() as file:
+            try:
+                fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            except BlockingIOError:
+                return True
+        return False
+
+
+def _require_program(program: str, env: Mapping[str, str], cwd: str | os.PathLike[str] | None) -> None:
+    """Raises as `subprocess` would. Under `outcry exec`, a missing program is only an exit status."""
+    folders = [""] if os.sep in program else os.get_exec_path(env)
+    candidates = [Path(cwd or "", folder, program) for folder in folders]
+    if any(path.is_file() and os.access(path, os.X_OK) for path in candidates):
+        return
+    code = errno.EACCES if any(path.exists() for path in candidates) else errno.ENOENT
+    raise OSError(code, os.strerror(code), program)

@@ -1,0 +1,147 @@
+"""Dividends and splits change nobody's wealth, however the files name them and however they are joined."""
+
+import json
+import subprocess
+from datetime import date, timedelta
+from decimal import Decimal
+
+import pytest
+from stock_tables import DAYS, FUNDS, PLAY_ALL, candles, convert, hold, local, ms, refusal, write
+from support.lockstep import backtest
+
+YAHOO = "Adj Close,Dividends,Stock Splits"
+YFINANCE = "Dividends,Stock Splits"
+NOTE = "adjusted for dividends and splits"
+
+
+def around(before, on, after):
+    """Something happens on the sixth day."""
+    return [(day, *cells) for day, cells in zip(DAYS, [before] * 5 + [on] + [after] * 4, strict=True)]
+
+
+DIVIDEND = around((50, 0), (48, 2), (48, 0))
+
+
+@pytest.mark.parametrize(
+    "columns, rows",
+    [
+        (YAHOO, around((50, 48, 0, 0), (48, 48, 2, 0), (48, 48, 0, 0))),
+        (YAHOO, around((50, 48, 0, 0), (48, 48, 2, 0), (48, 48, 0, 0))[::-1]),
+        (YAHOO, around((50, 50, 0, 0), (48, 48, 2, 0), (48, 48, 0, 0))),
+        ("Adj Close", around((50, 48), (48, 48), (48, 48))),
+        ("dividend", DIVIDEND),
+        ("split", around((50, 1), (40, "5:4"), (40, 1))),
+        ("split", around((52.5, 1), (50, 1.05), (50, 1))),
+        ("split", around((5, 1), (50, 0.1), (50, 1))),
+        ("dividend,split", around((100, 0, 1), (24, 1, 4), (24, 0, 1))),
+    ],
+)
+def test_a_holder_neither_gains_nor_loses_unless_the_prices_are_played_as_traded(binary, tmp_path, columns, rows):
+    path = write(tmp_path, rows, columns)
+    profit, said = hold(binary, path, "--stocks", *FUNDS)
+    assert profit == 0
+    assert said.count(NOTE) == 1
+    assert "jumps" not in said
+
+    profit, said = hold(binary, path, "--stocks", "--no-adjust", *FUNDS)
+    assert profit == 100 * (Decimal(str(max(rows)[1])) - Decimal(str(min(rows)[1])))
+    assert NOTE not in said
+
+
+def test_a_short_seller_owes_the_dividend(binary, tmp_path):
+    with backtest(binary, write(tmp_path, DIVIDEND, "dividend"), "--stocks", "--short-sales", "--fee", "0") as test:
+        test.run(ms(local(DAYS[1], 550)))
+        test.order("ACMEUSD", -10)
+        report = test.finish()
+    assert (report["fills"], Decimal(report["profit"])) == (1, 0)
+
+
+@pytest.mark.parametrize(
+    "columns, rows",
+    [
+        (YFINANCE, around((48, 0, 0), (47, 2, 0), (48, 0, 0))),
+        (YFINANCE, around((48, 0, 0), (48, 0, 4), (48, 0, 0))),
+        ("split", around((48, 1), (48, 4), (48, 1))),
+        (YAHOO, around((48, 47, 0, 0), (48, 47, 0, 7), (48, 47, 0, 0))),
+        (YAHOO, around((50, 50, 0, 0), (49, 49, 0, 1.03), (50, 50, 0, 0))),
+    ],
+)
+def test_adjusted_prices_stay_as_they_are(binary, tmp_path, columns, rows):
+    for flags in [[], ["--adjust"]]:
+        profit, said = hold(binary, write(tmp_path, rows, columns), "--stocks", *FUNDS, *flags)
+        assert profit == 0
+        assert "split" not in said
+
+
+@pytest.mark.parametrize(
+    "columns, rows",
+    [
+        (YFINANCE, around((100, 0, 0), (24, 1, 4), (24, 0, 0))),
+        (YAHOO, around((100, 100, 0, 0), (25, 25, 0, 4), (25, 25, 0, 0))),
+    ],
+)
+def test_adjusted_prices_that_jump_by_their_split_need_a_flag(binary, tmp_path, columns, rows):
+    path = write(tmp_path, rows, columns)
+    assert f"split of {DAYS[5]}: give --adjust" in refusal(binary, path, "--stocks")
+    assert hold(binary, path, "--stocks", "--adjust", *FUNDS)[0] == 0
+
+
+def test_a_dividend_counts_once_if_the_adjusted_close_steps_a_row_late(binary, tmp_path):
+    cells = [(50, 48, 0, 0)] * 5 + [(48, 46.08, 2, 0)] + [(48, 48, 0, 0)] * 4
+    path = write(tmp_path, [(DAYS[0] + timedelta(weeks=number), *row) for number, row in enumerate(cells)], YAHOO)
+    assert hold(binary, path, "--stocks", *FUNDS)[0] == 0
+
+
+def test_a_split_within_a_month_makes_no_crash(binary, tmp_path):
+    path = tmp_path / "ACME.csv"
+    rows = ["2020-06-30,400,400,400,400,100", "2020-07-31,400,420,104,110,110", "2020-08-31,110,110,110,110,110"]
+    path.write_text("\n".join(["date,open,high,low,close,adjusted close", *rows]))
+    with backtest(binary, path, "--stocks") as test:
+        assert candles(test, "1M")[date(2020, 7, 1)] == [100, 110, 100, 110]
+
+
+TWO_DOWNLOADS = {
+    "each has its own adjusted close": ("Adj Close", [(50, 50)] * 5, [(50, 45)] * 5),
+    "the dividend is on the first day of the newer": ("dividend", [(50, 0)] * 5, [(48, 2)] + [(48, 0)] * 4),
+    "both have the dividend": ("dividend", [(50, 0)] * 5 + [(48, 2), (48, 0)], [(50, 0), (48, 2)] + [(48, 0)] * 4),
+    "only the older has the day before": ("dividend", [(50, 0)] * 5 + [(48, 2)], [(48, 2)] + [(48, 0)] * 4),
+    "adjusted on other dates": (YFINANCE, [(50, 0, 0)] * 8, [(48, 0, 0)] * 4 + [(48, 2, 0)]),
+    "one download is cut at a split": ("Adj Close", [(100, 25)] * 5, [(25, 25)] * 5),
+    "a split came between them": ("Adj Close", [(100, 100)] * 8, [(25, 25)] * 5),
+}
+
+
+@pytest.mark.parametrize("columns, older, newer", TWO_DOWNLOADS.values(), ids=TWO_DOWNLOADS)
+def test_two_downloads_join_without_a_step(binary, tmp_path, columns, older, newer):
+    paths = [
+        write(tmp_path, [(day, *cells) for day, cells in zip(days, rows, strict=False)], columns, name)
+        for name, days, rows in [("ACME_1", DAYS, older), ("ACME_2", DAYS[-len(newer) :], newer)]
+    ]
+    with backtest(binary, *paths, "--stocks") as test:
+        assert candles(test) == dict.fromkeys(DAYS, [newer[-1][0]] * 4)
+
+
+def test_an_adjusted_file_is_not_played_with_a_raw_one(binary, tmp_path):
+    adjusted = write(tmp_path, [(day, 48, 0, 0) for day in DAYS[:3]], YFINANCE, "ACME_1")
+    raw = write(tmp_path, DIVIDEND[3:], "dividend", "ACME_2")
+    assert "name only one of them" in refusal(binary, adjusted, raw, "--stocks")
+
+
+def test_a_converted_file_plays_like_its_original_but_joins_no_other(binary, tmp_path):
+    original = write(tmp_path, DIVIDEND[3:], "dividend", "ACME_2")
+    older = convert(binary, write(tmp_path, DIVIDEND[:3], "dividend", "ACME_1"))
+    converted = convert(binary, original)
+    assert hold(binary, converted, "--stocks", *FUNDS) == hold(binary, original, "--stocks", *FUNDS)
+    assert "convert its originals again with --no-adjust" in refusal(binary, converted, "--stocks", "--no-adjust")
+    assert "with one command" in refusal(binary, older, converted, "--stocks")
+    assert hold(binary, older, convert(binary, original, "--no-adjust"), "--stocks", *FUNDS)[0] == -200
+
+
+@pytest.mark.parametrize("flags, profit", [([], 0), (["--no-adjust"], -200)])
+def test_a_comparison_adjusts_like_a_single_run(binary, tmp_path, flags, profit):
+    path = write(tmp_path, DIVIDEND, "dividend")
+    options = ["--stocks", *flags, *FUNDS, "--lockstep", "--seeds", "2", "--json", "comparison.json"]
+    subprocess.run([binary, "backtest", path, *options, "--", *PLAY_ALL], cwd=tmp_path, check=True)
+    run = json.loads((tmp_path / "comparison.json").read_text())["runs"][0]
+    assert Decimal(run["total"]["profit"]) == profit
+    assert (NOTE in str(run["notes"])) == (profit == 0)

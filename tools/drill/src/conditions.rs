@@ -1,0 +1,157 @@
+//! What a drill has tested, when and where. Every report has it, so that it can be filed.
+
+use std::time::UNIX_EPOCH;
+
+use anyhow::Result;
+use cli_support::escaped::escaped;
+use cli_support::text::count;
+use html_page::Fact;
+use protocol::date::second_text;
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use crate::cluster::DrillCluster;
+use crate::cluster_client::ClusterClient;
+use crate::traders::Load;
+
+const VERSION: &str = env!("CARGO_PKG_VERSION");
+
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Conditions {
+    /// The start of the drill, in UTC.
+    pub(crate) date: String,
+    /// The machine on which the drill ran.
+    pub(crate) machine: String,
+    /// Whether the nodes are those of `--cluster`, which may run elsewhere.
+    pub(crate) is_external: bool,
+    pub(crate) nodes: Vec<NodeSettings>,
+    /// Those of `--set`, without secrets.
+    pub(crate) settings: Vec<String>,
+    /// The number of busy loops that competed for the CPU.
+    pub(crate) busy_loops: u32,
+}
+
+/// What a node says about itself.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct NodeSettings {
+    pub(crate) version: String,
+    pub(crate) durability: String,
+    pub(crate) is_polling: bool,
+    /// Only a node of a cluster has these two.
+    pub(crate) election_timeout_ms: Option<u64>,
+    pub(crate) encryption: Option<String>,
+}
+
+impl Conditions {
+    /// Asks the nodes, which must all be up.
+    pub(crate) fn of(cluster: &mut dyn DrillCluster) -> Result<Conditions> {
+        let client = cluster.client();
+        let nodes = (1..=client.count()).map(|node| NodeSettings::ask(client, node));
+        let nodes = nodes.collect::<Result<_>>()?;
+        let settings = cluster.managed().map(|own| own.shown_settings());
+        Ok(Conditions {
+            date: second_text(UNIX_EPOCH.elapsed().unwrap_or_default().as_secs()) + "Z",
+            machine: platform::machine::description(),
+            is_external: settings.is_none(),
+            nodes,
+            settings: settings.unwrap_or_default(),
+            busy_loops: 0,
+        })
+    }
+
+    /// Whether every node promises to lose nothing in a power failure.
+    pub(crate) fn is_synced(&self) -> bool {
+        self.nodes.iter().all(|node| node.durability == "sync")
+    }
+
+    /// `load` is that of the drill's own traders, if it has any.
+    pub(crate) fn facts(&self, load: Option<&Load>) -> Vec<Fact> {
+        let machine = if self.is_external { "Machine of the traders" } else { "Machine" };
+        let mut facts = vec![
+            Fact::new("Date", &self.date),
+            Fact::new("Version", &format!("outcry {VERSION}")),
+            Fact::new(machine, &self.machine),
+            Fact::new("Nodes", &self.nodes_text()),
+        ];
+        if !self.is_external {
+            let given = self.settings.join(" ");
+            facts.push(Fact::new(
+                "Changed settings",
+                if given.is_empty() { "none" } else { &given },
+            ));
+        }
+        if let Some(Load { requested, reached, symbols, .. }) = load {
+            let symbols = count(*symbols, "symbol");
+            let text =
+                format!("{reached} orders a second reached, {requested} requested, on {symbols}");
+            facts.push(Fact::new("Load", &text));
+        }
+        if self.busy_loops > 0 {
+            facts.push(Fact::new(
+                "Competing for the CPU",
+                &count(self.busy_loops as usize, "busy loop"),
+            ));
+        }
+        facts
+    }
+
+    fn nodes_text(&self) -> String {
+        let place = if self.is_external { "of a running cluster" } else { "on this machine" };
+        let mut groups = Vec::new();
+        let mut last = 0;
+        for equal in self.nodes.chunk_by(|node, next| node == next) {
+            let first = last + 1;
+            last += equal.len();
+            let settings = equal[0].text();
+            groups.push(match equal.len() {
+                count if count == self.nodes.len() => settings,
+                1 => format!("node {first} has {settings}"),
+                _ => format!("nodes {first} to {last} have {settings}"),
+            });
+        }
+        format!("{} {place}: {}", self.nodes.len(), groups.join("; "))
+    }
+
+    pub(crate) fn json(&self) -> Value {
+        json!({
+            "date": self.date,
+            "version": VERSION,
+            "machine": self.machine,
+            "isExternalCluster": self.is_external,
+            "nodes": self.nodes,
+            "changedSettings": self.settings,
+            "busyLoops": self.busy_loops,
+        })
+    }
+}
+
+impl NodeSettings {
+    fn ask(client: &ClusterClient, node: usize) -> Result<NodeSettings> {
+        let state = client.admin(node, "GET", "state", &Value::Null)?;
+        // A single node and a standby reject this request.
+        let cluster = client.admin(node, "GET", "cluster", &Value::Null).unwrap_or_default();
+        let text = |value: &Value| value.as_str().map(escaped);
+        Ok(NodeSettings {
+            version: text(&state["version"]).unwrap_or_else(|| "unknown".to_owned()),
+            durability: text(&state["durability"]).unwrap_or_else(|| "unknown".to_owned()),
+            is_polling: state["isPolling"] == true,
+            election_timeout_ms: cluster["electionTimeoutMs"].as_u64(),
+            encryption: text(&cluster["encryption"]),
+        })
+    }
+
+    fn text(&self) -> String {
+        let mut text = format!("outcry {}, durability {}", self.version, self.durability);
+        if self.is_polling {
+            text += ", --low-latency";
+        }
+        if let Some(timeout_ms) = self.election_timeout_ms {
+            text += &format!(", election timeout {timeout_ms} ms");
+        }
+        if let Some(encryption) = &self.encryption {
+            text += &format!(", encryption {encryption}");
+        }
+        text
+    }
+}

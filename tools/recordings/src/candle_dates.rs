@@ -1,0 +1,232 @@
+//! The dates that a stock's daily, weekly and monthly candles stand for.
+
+use std::cmp::Ordering;
+use std::ops::{Range, RangeInclusive};
+use std::str::FromStr;
+
+use anyhow::{Result, bail};
+use protocol::calendar::TradingCalendar;
+use protocol::date::{day_of_month, day_text, month_of_day, weekday};
+use protocol::{DAY_NS, HOUR_NS, InstrumentStatus, SECOND_NS, Stamp};
+
+use crate::trading_days::{local_time, opens_on_weekday};
+
+/// A candle of this length stands for whole dates. A local day has 23 to 25 hours.
+pub(crate) const DAILY_NS_MIN: u64 = 22 * HOUR_NS;
+/// No time zone is further ahead of UTC.
+const OFFSET_NS_MAX: u64 = 14 * HOUR_NS;
+const WEEK_DAYS: u32 = 7;
+const MONTH_DAYS: RangeInclusive<u32> = 28..=31;
+
+/// Which day of a week or a month its row has.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum DatedBy {
+    First,
+    Last,
+}
+
+impl FromStr for DatedBy {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<DatedBy, &'static str> {
+        match text {
+            "first" => Ok(DatedBy::First),
+            "last" => Ok(DatedBy::Last),
+            _ => Err("expected first or last"),
+        }
+    }
+}
+
+/// A candle, by its recorded time, and its first and last date.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Period {
+    pub(crate) recorded: Stamp,
+    pub(crate) first: u32,
+    pub(crate) last: u32,
+    /// It is longer than a day, so it does not say which of its days have traded.
+    pub(crate) is_long: bool,
+}
+
+/// How the candles of one listing are dated.
+pub(crate) struct Dating<'a> {
+    pub(crate) calendar: &'a TradingCalendar,
+    /// The times had no zone, and were read as UTC.
+    pub(crate) has_local_times: bool,
+    pub(crate) dated_by: Option<DatedBy>,
+}
+
+impl Dating<'_> {
+    /// `candles` are the recorded times of those of a day or more, in their order.
+    pub(crate) fn periods(&self, candles: &[Range<Stamp>]) -> Result<Vec<Period>> {
+        let dates = self.dates(candles);
+        let mut periods = Vec::from_iter(candles.iter().zip(dates).map(|(candle, first)| {
+            let days = days_of(candle);
+            Period { recorded: candle.start, first, last: first + days - 1, is_long: days > 1 }
+        }));
+        // The row of an unfinished week or month can cut the one before it to a day.
+        if let [.., before, cut, last] = periods.as_mut_slice() {
+            cut.is_long |= before.is_long && last.is_long;
+        }
+        for run in periods.chunk_by_mut(|one, next| one.is_long == next.is_long) {
+            let longest = run.iter().map(|period| period.last - period.first + 1).max();
+            match longest.unwrap_or(0) {
+                WEEK_DAYS => self.place_weeks(run)?,
+                days if MONTH_DAYS.contains(&days) => self.place_months(run)?,
+                _ => {}
+            }
+        }
+        Ok(periods)
+    }
+
+    /// A source writes a date as its midnight in some zone, or as the time of the open or the close.
+    fn dates(&self, candles: &[Range<Stamp>]) -> Vec<u32> {
+        let calendar = self.calendar;
+        let read = |date: &dyn Fn(Stamp) -> u32| {
+            let of_candle = |time: Stamp| {
+                if time.0.is_multiple_of(DAY_NS) { utc_date(time) } else { date(time) }
+            };
+            Vec::from_iter(candles.iter().map(|candle| of_candle(candle.start)))
+        };
+        let local = read(&|time| calendar.local_date(time));
+        let is_scheduled = |candle: &Range<Stamp>| {
+            candle.start.0.is_multiple_of(DAY_NS)
+                || is_midnight_or_scheduled(calendar, candle.start)
+        };
+        if !self.has_local_times && candles.iter().all(is_scheduled) {
+            return local;
+        }
+        let foreign = read(&|time| utc_date(Stamp(time.0 + OFFSET_NS_MAX)));
+        let readings =
+            if self.has_local_times { [read(&utc_date), foreign] } else { [foreign, local] };
+        // Days that are read one too early or too late fall on weekends.
+        let on_weekends = |dates: &Vec<u32>| {
+            let days = candles.iter().zip(dates).filter(|(candle, _)| days_of(candle) == 1);
+            days.filter(|(_, date)| !opens_on_weekday(calendar, **date)).count()
+        };
+        readings.into_iter().min_by_key(on_weekends).unwrap_or_default()
+    }
+
+    /// A holiday makes the first day of a week later, and its last day earlier.
+    fn place_weeks(&self, weeks: &mut [Period]) -> Result<()> {
+        const MONDAY: u32 = 0;
+        let weekday_of = |date: u32| weekday(date.into()) as u32;
+        let weekdays = Vec::from_iter(whole(weeks).iter().map(|week| weekday_of(week.first)));
+        let count = |weekday: &u32| weekdays.iter().filter(|own| *own == weekday).count();
+        let usual = (0..WEEK_DAYS).rev().max_by_key(count).unwrap_or(MONDAY);
+        let since_usual = |weekday: u32| (weekday + WEEK_DAYS - usual) % WEEK_DAYS;
+        let later = weekdays.iter().filter(|own| (1..=3).contains(&since_usual(**own))).count();
+        let earlier = weekdays.iter().filter(|own| since_usual(**own) > 3).count();
+        let shown = match later.cmp(&earlier) {
+            _ if usual == MONDAY => Some(DatedBy::First),
+            Ordering::Greater => Some(DatedBy::First),
+            Ordering::Less => Some(DatedBy::Last),
+            Ordering::Equal => None,
+        };
+        let dated_by = self.decide(shown, "week", weeks)?;
+        place(weeks, dated_by, |date| {
+            let since = since_usual(weekday_of(date));
+            let first = match dated_by {
+                DatedBy::First => date.saturating_sub(since),
+                DatedBy::Last => {
+                    (date + (WEEK_DAYS - since) % WEEK_DAYS + 1).saturating_sub(WEEK_DAYS)
+                }
+            };
+            first..=first + WEEK_DAYS - 1
+        });
+        Ok(())
+    }
+
+    /// The first trading day of a month is nearer to its beginning, and the last one to its end.
+    fn place_months(&self, months: &mut [Period]) -> Result<()> {
+        let dates = Vec::from_iter(whole(months).iter().map(|month| month.first));
+        let days_before = |date: u32| date - month_of(date).start();
+        let days_after = |date: u32| month_of(date).end() - date;
+        let is_early = |date: &u32| days_before(*date) < days_after(*date);
+        // Months that run from the 10th to the 9th, or from the 11th to the 10th, look alike.
+        let has_one_day = dates.iter().all(|date| days_before(*date) == days_before(dates[0]));
+        let is_at_an_end =
+            days_before(dates[0]) == 0 || dates.iter().any(|date| days_after(*date) == 0);
+        let shown = if has_one_day && !is_at_an_end {
+            None
+        } else if dates.iter().all(is_early) {
+            Some(DatedBy::First)
+        } else {
+            (!dates.iter().any(is_early)).then_some(DatedBy::Last)
+        };
+        let dated_by = self.decide(shown, "month", months)?;
+        let days_max = *MONTH_DAYS.end();
+        place(months, dated_by, |date| match dated_by {
+            _ if shown == Some(dated_by) => month_of(date),
+            DatedBy::First => date..=date + days_max - 1,
+            DatedBy::Last => (date + 1).saturating_sub(days_max)..=date,
+        });
+        Ok(())
+    }
+
+    fn decide(&self, shown: Option<DatedBy>, period: &str, rows: &[Period]) -> Result<DatedBy> {
+        if let Some(dated_by) = self.dated_by.or(shown) {
+            return Ok(dated_by);
+        }
+        bail!(
+            "the row of {} can be the {period} that begins on that day, or the one that ends on it: give \
+             `--dated-by first` or `--dated-by last`",
+            day_text(whole(rows)[0].first.into())
+        )
+    }
+}
+
+pub(crate) fn is_daily_or_longer(open: Stamp, until: Stamp) -> bool {
+    until.0.saturating_sub(open.0) >= DAILY_NS_MIN
+}
+
+/// Gives each row the dates of its week or month that lie on the right side of its own date.
+fn place(rows: &mut [Period], dated_by: DatedBy, period_of: impl Fn(u32) -> RangeInclusive<u32>) {
+    let dates = Vec::from_iter(rows.iter().map(|row| row.first));
+    for (index, row) in rows.iter_mut().enumerate() {
+        let date = dates[index];
+        let period = period_of(date);
+        let previous = index.checked_sub(1).map_or(0, |previous| dates[previous]);
+        let next = dates.get(index + 1).copied().unwrap_or(u32::MAX);
+        match dated_by {
+            // Yahoo gives the day of the download a row of its own.
+            DatedBy::First if period.contains(&previous) => row.last = date,
+            DatedBy::First => row.last = (*period.end()).min(next - 1).max(date),
+            DatedBy::Last => {
+                row.first = (*period.start()).max(previous + 1).min(date);
+                row.last = date;
+            }
+        }
+    }
+}
+
+/// The first and the last row may be dated by the beginning and the end of the data.
+fn whole(rows: &[Period]) -> &[Period] {
+    match rows {
+        [_, inner @ .., _] if inner.len() > 1 => inner,
+        _ => rows,
+    }
+}
+
+fn month_of(date: u32) -> RangeInclusive<u32> {
+    let month = month_of_day(date.into());
+    day_of_month(month) as u32..=day_of_month(month + 1) as u32 - 1
+}
+
+fn days_of(candle: &Range<Stamp>) -> u32 {
+    ((candle.end.0 - candle.start.0 + DAY_NS / 2) / DAY_NS) as u32
+}
+
+fn utc_date(time: Stamp) -> u32 {
+    (time.0 / DAY_NS) as u32
+}
+
+/// Whether it is local midnight, or continuous trading begins or ends then.
+fn is_midnight_or_scheduled(calendar: &TradingCalendar, time: Stamp) -> bool {
+    let second = local_time(calendar, time) % DAY_NS / SECOND_NS;
+    let is_usual = calendar.used_entries().iter().any(|entry| {
+        u64::from(entry.second) == second && entry.status != InstrumentStatus::OpeningAuction
+    });
+    let is_early_close =
+        || calendar.is_trading_at(Stamp(time.0 - 1)) && !calendar.is_trading_at(time);
+    second == 0 || is_usual || is_early_close()
+}

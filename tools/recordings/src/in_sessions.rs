@@ -1,0 +1,126 @@
+//! Moves the updates of stocks into their sessions, and leaves out those that lie in none.
+
+use std::collections::BTreeMap;
+use std::iter::Fuse;
+
+use anyhow::{Error, Result};
+use feed::update::{Change, Detail, Listing, MarketUpdate, VOLUME_MAX};
+use protocol::{DAY_NS, MILLISECOND_NS, SECOND_NS, Stamp};
+
+use crate::candle_dates::{DAILY_NS_MIN, is_daily_or_longer};
+use crate::part::UpdateIterator;
+use crate::session_fit::last_time;
+use crate::sessions::Sessions;
+
+/// The most updates that wait to be sorted.
+const WAITING_MAX: usize = 1_000_000;
+
+/// The updates of a part that lie in sessions, sorted again after its candles have moved.
+pub(crate) struct InSessions {
+    recorded: Fuse<UpdateIterator>,
+    sessions: Vec<Option<Sessions>>,
+    /// A row moves to an earlier time, or changes an earlier candle, by less than this.
+    earlier_max_ns: u64,
+    /// By their times, and then in the recorded order.
+    waiting: BTreeMap<(Stamp, u64), MarketUpdate>,
+    read: u64,
+    read_until: Stamp,
+    /// The error that follows the waiting updates.
+    damage: Option<Error>,
+}
+
+impl InSessions {
+    pub(crate) fn wrap(
+        recorded: UpdateIterator,
+        listings: &[Listing],
+        mut sessions: Vec<Option<Sessions>>,
+    ) -> UpdateIterator {
+        for (listing, sessions) in listings.iter().zip(&mut sessions) {
+            // Each update of a book builds on the one before it, so none can be left out.
+            sessions.take_if(|_| listing.detail != Detail::Trades);
+        }
+        let stocks = listings.iter().zip(&sessions).filter(|(_, sessions)| sessions.is_some());
+        let Some(longest_ns) = stocks.map(|(listing, _)| listing.candle_ns).max() else {
+            return recorded;
+        };
+        Box::new(InSessions {
+            recorded: recorded.fuse(),
+            sessions,
+            earlier_max_ns: longest_ns
+                + if longest_ns >= DAILY_NS_MIN { DAY_NS } else { SECOND_NS },
+            waiting: BTreeMap::new(),
+            read: 0,
+            read_until: Stamp(0),
+            damage: None,
+        })
+    }
+
+    fn add(&mut self, mut update: MarketUpdate) {
+        self.read += 1;
+        self.read_until = update.time;
+        if let Some(sessions) = &mut self.sessions[update.listing] {
+            let mut open = update.time;
+            let mut until = last_time(&update);
+            let close = sessions.official_close(open).filter(|_| !is_daily_or_longer(open, until));
+            if let Some(close) = close {
+                // The closing auction trades at the session's last price, so the row must end the session.
+                let length_ns = if until > open { until.0 - open.0 + MILLISECOND_NS } else { 1 };
+                open = Stamp(close.0 - length_ns);
+                until = Stamp(close.0 - MILLISECOND_NS).max(open);
+                let mut earlier = self.waiting.range_mut((open, 0)..).map(|(_, earlier)| earlier);
+                if earlier.any(|earlier| extend_candle(earlier, &update)) {
+                    return;
+                }
+            }
+            let Some((first, last)) = sessions.place(open, until) else { return };
+            update.time = first;
+            if let Some(Change::Candle(candle)) = update.changes.last_mut() {
+                candle.until = last;
+            }
+        }
+        self.waiting.insert((update.time, self.read), update);
+    }
+
+    fn has_due_update(&self) -> bool {
+        let sorted_until = self.read_until.0.saturating_sub(self.earlier_max_ns);
+        let first = self.waiting.first_key_value();
+        self.waiting.len() >= WAITING_MAX
+            || first.is_some_and(|((time, _), _)| time.0 <= sorted_until)
+    }
+}
+
+impl Iterator for InSessions {
+    type Item = Result<MarketUpdate>;
+
+    fn next(&mut self) -> Option<Result<MarketUpdate>> {
+        while self.damage.is_none() && !self.has_due_update() {
+            match self.recorded.next() {
+                Some(Ok(update)) => self.add(update),
+                Some(Err(error)) => self.damage = Some(error),
+                None => break,
+            }
+        }
+        match self.waiting.pop_first() {
+            Some((_, update)) => Some(Ok(update)),
+            None => self.damage.take().map(Err),
+        }
+    }
+}
+
+/// Adds the candle of `later` to that of `update`. Returns false unless both are candles of one listing.
+fn extend_candle(update: &mut MarketUpdate, later: &MarketUpdate) -> bool {
+    let (Some(Change::Candle(candle)), Some(Change::Candle(added))) =
+        (update.changes.last_mut(), later.changes.last())
+    else {
+        return false;
+    };
+    if update.listing != later.listing {
+        return false;
+    }
+    let [open, high, low, _] = candle.prices;
+    let [_, added_high, added_low, close] = added.prices;
+    candle.prices = [open, high.max(added_high), low.min(added_low), close];
+    candle.volume = (candle.volume + added.volume).min(VOLUME_MAX);
+    candle.bought = (candle.bought + added.bought).min(VOLUME_MAX);
+    true
+}

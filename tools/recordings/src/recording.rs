@@ -1,0 +1,629 @@
+//! A recorded market: a set of files that are played together.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use anyhow::{Context, Result, bail, ensure};
+use cli_support::escaped::Escaped;
+use cli_support::progress::Progress;
+use feed::update::{Detail, Listing, MarketUpdate};
+use protocol::Stamp;
+use protocol::calendar::TradingCalendar;
+use protocol::synthetic::BookShape;
+
+use crate::adjustment::{ADJUSTED_TICK, Adjust, Adjustment};
+use crate::archives::Archives;
+use crate::candle_dates::DatedBy;
+use crate::captured::CaptureFiles;
+use crate::caveats;
+use crate::compact::{CompactFile, Reading};
+use crate::contracts::{self, ContractFiles, MarkPaths};
+use crate::corporate_actions::{self, FileDays};
+use crate::files::Files;
+use crate::filters;
+use crate::formats::number::divisor;
+use crate::gaps::WithGaps;
+use crate::generated::{GeneratedPrices, GeneratedTrades};
+use crate::in_sessions::InSessions;
+use crate::merge::{Lane, MergedUpdates};
+use crate::part::{Findings, Part, UpdateIterator};
+use crate::path::{Expanded, step_time, step_time_in, with_depth};
+use crate::session_fit::SessionFit;
+use crate::sessions::{self, Sessions};
+use crate::symbol::{Options, assets, bare, is_same, multiplier_in};
+use crate::ticks::{TickChanges, TickFinder};
+
+/// The maximum number of symbols that an error message lists.
+const NAMED_MAX: usize = 20;
+
+/// A recorded market. Its files must stay as they are while it is in use.
+#[derive(Default)]
+pub struct Recording {
+    parts: Vec<NamedPart>,
+    listings: Vec<Listing>,
+    start: Stamp,
+    seed: u64,
+    shape: BookShape,
+    /// A listing has generated levels in one part, and only trades or candles in another.
+    has_mixed_books: bool,
+    /// `None` unless mark prices and funding rates are played.
+    contracts: Option<Arc<ContractFiles>>,
+    /// Empty unless a listing is a stock.
+    sessions: Vec<Option<Sessions>>,
+    /// For each listing of generated prices, the calendar that they follow.
+    generated_calendars: Vec<Option<TradingCalendar>>,
+    has_local_times: bool,
+    has_bad_rows: bool,
+    /// For each listing of files, how its recorded prices are scaled.
+    adjustments: Arc<Vec<Adjustment>>,
+    /// For each listing, what a converted file says about its originals.
+    pub(crate) readings: Vec<Reading>,
+    warnings: Vec<String>,
+    notes: Vec<String>,
+    caveats: Vec<String>,
+    /// The sessions decide this one.
+    grid_caveat: Option<String>,
+}
+
+struct NamedPart {
+    name: String,
+    part: Arc<dyn Part>,
+    listing_indices: Vec<Option<usize>>,
+}
+
+impl Recording {
+    /// Scans public archives once to their end, to infer ticks and lots. A file that is damaged after some
+    /// valid rows still opens; see [`Recording::warnings`].
+    pub fn open(paths: &[PathBuf], options: &Options) -> Result<Recording> {
+        let mut findings = Findings::default();
+        let recording = Recording::of_good_files(paths, options, &mut findings);
+        findings.rejections.into_iter().next().map_or(recording, Err)
+    }
+
+    /// A recording of generated prices. `prices` has those of each listing, and `span` is not empty.
+    pub fn generated(
+        listings: Vec<Listing>,
+        prices: Vec<GeneratedPrices>,
+        span: Range<Stamp>,
+        shape: BookShape,
+    ) -> Recording {
+        Recording {
+            listings: listings.clone(),
+            start: span.start,
+            shape,
+            generated_calendars: prices.iter().map(|listing| listing.calendar).collect(),
+            readings: vec![Reading::default(); listings.len()],
+            caveats: caveats::of(&listings),
+            parts: vec![NamedPart {
+                name: "generated prices".to_owned(),
+                listing_indices: (0..listings.len()).map(Some).collect(),
+                part: Arc::new(GeneratedTrades { listings, prices, span }),
+            }],
+            ..Recording::default()
+        }
+    }
+
+    pub fn listings(&self) -> &[Listing] {
+        &self.listings
+    }
+
+    /// Returns the time of the first update.
+    pub fn start(&self) -> Stamp {
+        self.start
+    }
+
+    /// Returns the last time that the files cover, if that is known without playing them.
+    pub fn end(&self) -> Option<Stamp> {
+        let ends = self.parts.iter().map(|it| it.part.end());
+        let mut end = Stamp(ends.collect::<Option<Vec<_>>>()?.into_iter().max()?);
+        let stocks = Vec::from_iter(self.sessions.iter().flatten());
+        if stocks.len() == self.listings.len()
+            && stocks.iter().any(|own| own.ends_with_long_candle())
+        {
+            end = Stamp(0);
+        }
+        let closes = stocks.iter().filter_map(|sessions| {
+            let last = sessions.last?;
+            Some(sessions.close_after(last, end).unwrap_or(last))
+        });
+        Some(closes.fold(end, Stamp::max))
+    }
+
+    /// Reads all data, and compares each listing that has a calendar with it. Call it before [`Recording::set_sessions`].
+    pub fn fit(
+        &self,
+        calendars: &[Option<Arc<TradingCalendar>>],
+    ) -> Result<Vec<Option<SessionFit>>> {
+        let mut fits = Vec::from_iter(calendars.iter().map(|own| own.clone().map(SessionFit::new)));
+        let mut progress = Progress::new("finding the sessions", true);
+        // Damage ends this where it will end the replay.
+        let updates = MergedUpdates::new(self.lanes(Stamp(0), None)?, self.listings.len());
+        for (update, count) in updates.flatten().zip(1..) {
+            progress.count(count, "steps");
+            fits[update.listing].iter_mut().for_each(|fit| fit.follow(&update));
+        }
+        fits.iter_mut().flatten().for_each(SessionFit::end_session);
+        Ok(fits)
+    }
+
+    /// Plays these listings only in their sessions, and the last closing auction after them.
+    pub fn set_sessions(
+        &mut self,
+        fits: Vec<Option<SessionFit>>,
+        dated_by: Option<DatedBy>,
+    ) -> Result<()> {
+        assert_eq!(fits.len(), self.listings.len());
+        self.sessions = sessions::of_fits(&self.listings, fits, self.has_local_times, dated_by)?;
+        let first = self.open_parts(Stamp(0), None)?.next();
+        self.start = first.transpose()?.map_or(self.start, |update| update.time);
+        self.check_grid()
+    }
+
+    /// `None` unless the listing is played as a stock.
+    pub fn sessions(&self, listing: usize) -> Option<&Sessions> {
+        self.sessions.get(listing)?.as_ref()
+    }
+
+    /// The sessions of all listings within this time, in any order. `None` unless all are stocks.
+    pub fn all_sessions(&self, from: Stamp, until: Stamp) -> Option<Vec<Range<Stamp>>> {
+        let mut recorded = Vec::new();
+        let mut generated = Vec::new();
+        for listing in 0..self.listings.len() {
+            match self.sessions(listing) {
+                Some(sessions) => recorded.push(&sessions.days),
+                None => generated.push(self.generated_calendars.get(listing)?.as_ref()?),
+            }
+        }
+        recorded.dedup();
+        generated.dedup();
+        let recorded = recorded.iter().flat_map(|days| days.sessions(from, until));
+        let generated = generated.iter().flat_map(|calendar| calendar.sessions(from, until));
+        Some(recorded.chain(generated).collect())
+    }
+
+    /// The time from which a candle of [`Recording::recorded_updates`] has generated prices.
+    pub fn first_step(&self, listing: usize, open: Stamp, until: Stamp) -> Stamp {
+        match self.sessions(listing) {
+            Some(sessions) => step_time_in(&sessions.of_candle(open, until), 1),
+            None => step_time(open, until, 1),
+        }
+    }
+
+    /// Whether times of day are read as UTC, because neither their file nor the user has named a zone.
+    pub fn has_local_times(&self) -> bool {
+        self.has_local_times
+    }
+
+    fn check_grid(&mut self) -> Result<()> {
+        let updates = self.recorded_updates()?.flatten();
+        self.grid_caveat =
+            caveats::off_grid(&self.listings, &self.sessions, self.has_local_times, updates);
+        Ok(())
+    }
+
+    /// Adds a warning about what a bot will see, as whole sentences.
+    pub fn add_caveat(&mut self, caveat: String) {
+        self.caveats.push(caveat);
+    }
+
+    pub fn add_note(&mut self, note: String) {
+        self.notes.push(note);
+    }
+
+    /// Returns sentences on how the data was read, which need no action.
+    pub fn notes(&self) -> &[String] {
+        &self.notes
+    }
+
+    /// Returns warnings for the user: data that was sorted or left out, and damage that will end the replay.
+    pub fn warnings(&self) -> &[String] {
+        &self.warnings
+    }
+
+    /// Returns warnings about what a bot will see, as whole sentences.
+    pub fn caveats(&self) -> Vec<String> {
+        self.grid_caveat.iter().chain(&self.caveats).cloned().collect()
+    }
+
+    /// Whether a converted file gives the same results and warnings. It does not if candles stand beside data with a
+    /// book, because [`Recording::recorded_updates`] then depend on the seed.
+    pub fn converts_without_loss(&self) -> bool {
+        let has_both =
+            |listing: &Listing| listing.candle_ns > 0 && listing.detail != Detail::Trades;
+        let keeps_times =
+            self.readings.iter().all(|reading| reading.has_local_times == self.has_local_times);
+        keeps_times
+            && !(self.has_bad_rows || self.has_mixed_books || self.listings.iter().any(has_both))
+    }
+
+    /// Returns the updates from a time on, starting with snapshots of the books that are valid then. Only the
+    /// compact format can seek without reading all earlier data. Fails if there is damage on the way.
+    ///
+    /// What is generated, such as the path inside a candle, does not depend on the data before that time.
+    pub fn updates(&self, from: Stamp) -> Result<MergedUpdates> {
+        self.played(self.open_parts(from, Some(from))?, from, &mut |_| Ok(()))
+    }
+
+    /// Like [`Recording::updates`], but first passes all earlier updates to `on_past`. An error of `on_past`
+    /// ends the reading.
+    pub fn updates_with_past(
+        &self,
+        from: Stamp,
+        mut on_past: impl FnMut(&MarketUpdate) -> Result<()>,
+    ) -> Result<MergedUpdates> {
+        self.played(self.open_parts(self.start, Some(from))?, from, &mut on_past)
+    }
+
+    fn played(
+        &self,
+        mut updates: MergedUpdates,
+        from: Stamp,
+        on_past: &mut dyn FnMut(&MarketUpdate) -> Result<()>,
+    ) -> Result<MergedUpdates> {
+        updates.skip_to(from, on_past)?;
+        updates.tick_changes = TickChanges::of(&self.listings);
+        Ok(updates)
+    }
+
+    /// Returns all updates, with candles as they were recorded if the kinds of book allow that.
+    pub fn recorded_updates(&self) -> Result<MergedUpdates> {
+        let mut updates =
+            self.open_parts(self.start, self.has_mixed_books.then_some(self.start))?;
+        updates.skip_to(self.start, &mut |_| Ok(()))?;
+        Ok(updates)
+    }
+
+    /// The result may begin earlier than `from`. Without `played_from`, candles stay as they were recorded.
+    fn open_parts(&self, from: Stamp, played_from: Option<Stamp>) -> Result<MergedUpdates> {
+        let count = self.listings.len();
+        // The funding rate at a time depends on earlier data, so no part can seek.
+        let from = if self.contracts.is_some() { Stamp(0) } else { from };
+        let mut updates: UpdateIterator =
+            Box::new(MergedUpdates::new(self.lanes(from, played_from)?, count));
+        updates = Box::new(WithGaps::new(updates, &self.listings));
+        if let Some(played_from) = played_from
+            && self.listings.iter().any(|it| it.candle_ns > 0)
+        {
+            updates = Box::new(Expanded::new(
+                updates,
+                &self.listings,
+                self.sessions.clone(),
+                self.seed,
+                played_from,
+            ));
+        }
+        if let Some(time) = self.end().filter(|_| !self.sessions.is_empty()) {
+            // An update without changes keeps the market going until its closing auction has ended.
+            updates =
+                Box::new(updates.chain([Ok(MarketUpdate { time, ..MarketUpdate::default() })]));
+        }
+        let mut lanes = vec![Lane::of_all(updates, count)];
+        let Some(contracts) = &self.contracts else { return Ok(MergedUpdates::new(lanes, count)) };
+        lanes.extend(contracts.updates().into_iter().map(|it| Lane::of_all(it, count)));
+        let span = (self.start, self.end().unwrap_or(Stamp::NEVER));
+        let mut updates = contracts::within(MergedUpdates::new(lanes, count), span);
+        if let Some(played_from) = played_from {
+            updates = Box::new(MarkPaths::new(updates, &self.listings, self.seed, played_from));
+        }
+        Ok(MergedUpdates::new(vec![Lane::of_all(updates, count)], count))
+    }
+
+    fn lanes(&self, from: Stamp, played_from: Option<Stamp>) -> Result<Vec<Lane>> {
+        let is_futures = self.contracts.is_some();
+        let lanes = self.parts.iter().map(|it| {
+            let listings = it.part.listings();
+            let has_trades = listings.iter().any(|listing| listing.detail == Detail::Trades);
+            let sessions_of = |index: &Option<usize>| self.sessions((*index)?).cloned();
+            let sessions = Vec::from_iter(it.listing_indices.iter().map(sessions_of));
+            let updates_from = |from| {
+                let recorded = self.adjusted(Arc::clone(&it.part).updates(from)?, it);
+                anyhow::Ok(InSessions::wrap(recorded, listings, sessions))
+            };
+            // No part can seek to the candle that is open at a time.
+            let flow: UpdateIterator = match played_from.filter(|_| has_trades) {
+                Some(played_from) => {
+                    let with_ticks =
+                        listings.iter().zip(&it.listing_indices).map(|(own, index)| Listing {
+                            ticks: index
+                                .map_or(Vec::new(), |index| self.listings[index].ticks.clone()),
+                            ..own.clone()
+                        });
+                    with_depth(updates_from(0)?, with_ticks, self.shape, played_from)
+                }
+                None => updates_from(from.0)?,
+            };
+            let is_played = move |it: &Result<MarketUpdate>| {
+                is_futures || !it.as_ref().is_ok_and(MarketUpdate::is_of_contract)
+            };
+            Ok(Lane {
+                name: it.name.clone(),
+                updates: Box::new(flow.filter(is_played)),
+                listing_indices: it.listing_indices.clone(),
+                ahead: MarketUpdate::default(),
+            })
+        });
+        lanes.collect()
+    }
+
+    fn adjusted(&self, updates: UpdateIterator, part: &NamedPart) -> UpdateIterator {
+        if self.adjustments.iter().all(Adjustment::is_empty) {
+            return updates;
+        }
+        let adjustments = Arc::clone(&self.adjustments);
+        let with_lot = |index: &Option<usize>| index.map(|index| (index, self.listings[index].lot));
+        let listings = Vec::from_iter(part.listing_indices.iter().map(with_lot));
+        Box::new(updates.map(move |update| {
+            let mut update = update?;
+            if let Some(&Some((index, lot))) = listings.get(update.listing) {
+                adjustments[index].apply(&mut update, lot);
+            }
+            Ok(update)
+        }))
+    }
+
+    fn find_adjustments(&mut self, options: &Options, findings: &mut Findings) -> Result<()> {
+        let mut adjustments = Vec::new();
+        let mut adjusted_symbols = Vec::new();
+        for index in 0..self.listings.len() {
+            let was_adjusted = self.was_adjusted(index, options)?;
+            let listing = &mut self.listings[index];
+            let files = findings.days.remove(&bare(&listing.symbol));
+            let files =
+                files.filter(|_| listing.detail == Detail::Trades && listing.multiplier == 1);
+            let files = files.unwrap_or_default();
+            let begins_with_action = files.iter().any(FileDays::begins_with_action);
+            let steps = corporate_actions::find(files, options.adjust == Adjust::AlsoByJumps)?;
+            let adjustment = Adjustment::new(steps);
+            if !adjustment.is_empty() {
+                listing.price = adjustment.first_price(listing.price);
+                listing.tick.0 = divisor(listing.tick.0.into(), ADJUSTED_TICK.0.into()) as u64;
+                listing.ticks.clear();
+            }
+            let is_adjusted = was_adjusted || !adjustment.is_empty();
+            adjusted_symbols.extend(is_adjusted.then(|| Escaped(&listing.symbol).to_string()));
+            self.readings.push(Reading {
+                is_adjusted: is_adjusted || begins_with_action,
+                has_local_times: findings.has_local_times && !findings.has_other_times,
+            });
+            adjustments.push(adjustment);
+        }
+        self.adjustments = Arc::new(adjustments);
+        if let Some(first) = adjusted_symbols.first() {
+            let others = if adjusted_symbols.len() > 1 { " and other symbols" } else { "" };
+            self.notes.push(format!(
+                "the prices of {first}{others} are adjusted for dividends and splits; --no-adjust plays them as traded"
+            ));
+        }
+        Ok(())
+    }
+
+    /// Whether a converted file has adjusted prices of a listing. Those are scaled to the end of that file alone.
+    fn was_adjusted(&self, listing: usize, options: &Options) -> Result<bool> {
+        let own_index = |named: &NamedPart| {
+            named.listing_indices.iter().position(|index| *index == Some(listing))
+        };
+        let parts =
+            Vec::from_iter(self.parts.iter().filter_map(|named| Some((named, own_index(named)?))));
+        let Some((adjusted, _)) =
+            parts.iter().find(|(named, index)| named.part.is_adjusted(*index))
+        else {
+            return Ok(false);
+        };
+        let name = &adjusted.name;
+        let symbol = Escaped(&self.listings[listing].symbol);
+        ensure!(
+            options.adjust != Adjust::Never,
+            "{name} has adjusted prices of {symbol}: convert its originals again with --no-adjust"
+        );
+        ensure!(
+            parts.len() == 1,
+            "{name} was adjusted for dividends and splits by itself, so it does not join the other files of \
+             {symbol}: convert all their originals with one command"
+        );
+        Ok(true)
+    }
+
+    pub(crate) fn of_good_files(
+        paths: &[PathBuf],
+        options: &Options,
+        findings: &mut Findings,
+    ) -> Result<Recording> {
+        let selected = Recording::of_selected(paths, options, findings);
+        match (&selected, options.only_symbol(), Vec::from_iter(&findings.symbols).as_slice()) {
+            (Err(_), Ok(given), &[found]) if !options.wants(found) => {
+                let multiplier = multiplier_in(&given, found);
+                let own = Options { symbols: vec![found.clone()], multiplier, ..options.clone() };
+                let note = format!(
+                    "the files name {found}: played as {}, as --symbols says",
+                    Escaped(&given)
+                );
+                *findings = Findings { notes: vec![note], ..Findings::default() };
+                let recording = Recording::of_selected(paths, &own, findings)?;
+                let is_scaled =
+                    recording.listings.iter().all(|listing| Some(listing.multiplier) == multiplier);
+                Ok(if is_scaled { recording } else { recording.renamed(&given, options) })
+            }
+            _ => selected,
+        }
+    }
+
+    fn renamed(mut self, symbol: &str, options: &Options) -> Recording {
+        for listing in &mut self.listings {
+            (listing.base, listing.quote) =
+                options.assets(symbol).unwrap_or_else(|| assets(symbol));
+            (listing.symbol, listing.exchange_info) = (symbol.to_owned(), None);
+        }
+        self
+    }
+
+    fn of_selected(
+        paths: &[PathBuf],
+        options: &Options,
+        findings: &mut Findings,
+    ) -> Result<Recording> {
+        let mut indices = BTreeMap::new();
+        let mut files = Files::of(paths, options, findings);
+        let contract_files = std::mem::take(&mut files.contracts);
+        let exchange_infos = std::mem::take(&mut files.exchange_infos);
+        let parts = parts(files, options, findings);
+        let mut recording = Recording {
+            seed: options.seed,
+            shape: options.shape,
+            has_local_times: findings.has_local_times,
+            has_bad_rows: findings.has_bad_rows,
+            ..Recording::default()
+        };
+        for (name, part) in parts {
+            findings
+                .symbols
+                .extend(part.listings().iter().map(|it| Escaped(&it.symbol).to_string()));
+            let listing_indices = part
+                .listings()
+                .iter()
+                .map(|listing| recording.list(listing, options, &mut indices));
+            let listing_indices: Vec<_> =
+                listing_indices.collect::<Result<_>>().context(name.clone())?;
+            if listing_indices.iter().any(Option::is_some) {
+                recording.parts.push(NamedPart { name, part, listing_indices });
+            }
+        }
+        for listing in &mut recording.listings {
+            if recording.has_mixed_books && listing.detail == Detail::Trades {
+                listing.detail = Detail::Synthetic;
+            }
+        }
+        let contracts =
+            ContractFiles::open(contract_files, &mut recording.listings, options, findings);
+        filters::add(&exchange_infos, &mut recording.listings, options.is_futures, findings)?;
+        recording.warnings = [findings.notes.as_slice(), &findings.damage].concat();
+        if !findings.symbols.is_empty() {
+            recording.check_symbols(options, findings)?;
+        }
+        let first = recording.recorded_updates()?.next().with_context(|| {
+            format!(
+                "{}: neither a book nor a trade is in it: name a recording that has some",
+                named(paths)
+            )
+        })?;
+        recording.find_ticks()?;
+        recording.find_adjustments(options, findings)?;
+        recording.check_grid()?;
+        recording.caveats = caveats::of(&recording.listings);
+        recording.caveats.extend_from_slice(&findings.caveats);
+        let contracts = options.is_futures.then(|| Arc::new(contracts));
+        Ok(Recording { start: first?.time, contracts, ..recording })
+    }
+
+    /// Sets the ticks of the listings that have only trades or candles. A recorded book keeps its finest tick.
+    fn find_ticks(&mut self) -> Result<()> {
+        let is_constant = matches!(self.parts.as_slice(), [only] if only.part.has_constant_ticks());
+        let new_finder = if is_constant { TickFinder::with_one_tick } else { TickFinder::new };
+        let finder =
+            |listing: &Listing| (listing.detail == Detail::Trades).then(|| new_finder(listing));
+        let mut finders = Vec::from_iter(self.listings.iter().map(finder));
+        if !is_constant && finders.iter().any(Option::is_some) {
+            let mut progress = Progress::new("finding the ticks", true);
+            // Damage ends this where it will end the replay.
+            let updates = MergedUpdates::new(self.lanes(Stamp(0), None)?, self.listings.len());
+            for (update, count) in updates.flatten().zip(1..) {
+                progress.count(count, "steps");
+                finders[update.listing].iter_mut().for_each(|finder| finder.follow(&update));
+            }
+        }
+        for (listing, finder) in self.listings.iter_mut().zip(finders) {
+            listing.ticks = finder.map_or(Vec::new(), |finder| finder.finish(listing));
+        }
+        Ok(())
+    }
+
+    /// Returns the index of a listing if it is selected. All days of one symbol share it. `indices` has
+    /// those of the listings so far, by symbol, venue and market.
+    fn list(
+        &mut self,
+        listing: &Listing,
+        options: &Options,
+        indices: &mut BTreeMap<[String; 3], usize>,
+    ) -> Result<Option<usize>> {
+        if !options.wants(&listing.symbol) {
+            return Ok(None);
+        }
+        let name = [&listing.symbol, &listing.venue, &listing.market].map(String::clone);
+        let at = *indices.entry(name).or_insert(self.listings.len());
+        if at == self.listings.len() {
+            let mut listing = listing.clone();
+            if let Some(assets) = options.assets(&listing.symbol) {
+                (listing.base, listing.quote) = assets;
+            }
+            self.listings.push(listing);
+            return Ok(Some(at));
+        }
+        let known = &mut self.listings[at];
+        let kind =
+            |it: &Listing| if it.detail == Detail::Trades { Detail::Synthetic } else { it.detail };
+        known.candle_ns = known.candle_ns.max(listing.candle_ns);
+        ensure!(
+            (known.multiplier, kind(known)) == (listing.multiplier, kind(listing)),
+            "another file has {} in other units or with another kind of book: name only one of them",
+            Escaped(&listing.symbol)
+        );
+        contracts::join(&mut known.contract, &listing.contract);
+        self.has_mixed_books |= known.detail != listing.detail;
+        if (known.tick, known.lot) != (listing.tick, listing.lot) {
+            known.tick.0 = divisor(known.tick.0.into(), listing.tick.0.into()) as u64;
+            known.lot.0 = divisor(known.lot.0.into(), listing.lot.0.into()) as u64;
+            known.exchange_info = None;
+        }
+        Ok(Some(at))
+    }
+
+    fn check_symbols(&self, options: &Options, findings: &Findings) -> Result<()> {
+        let is_missing =
+            |given: &&String| !self.listings.iter().any(|it| is_same(given, &it.symbol));
+        let Some(missing) = options.symbols.iter().find(is_missing) else { return Ok(()) };
+        let there: Vec<&str> =
+            findings.symbols.iter().take(NAMED_MAX).map(String::as_str).collect();
+        let more = if findings.symbols.len() > NAMED_MAX { ", …" } else { "" };
+        bail!(
+            "the files have nothing of {}: give --symbols one of {}{more}",
+            Escaped(missing),
+            there.join(", ")
+        )
+    }
+}
+
+fn parts(files: Files, options: &Options, findings: &mut Findings) -> Vec<(String, Arc<dyn Part>)> {
+    fn shared(part: impl Part + 'static) -> Arc<dyn Part> {
+        Arc::new(part)
+    }
+    let is_only_input = files.archives.len() + files.compact.len() + files.captures.len() == 1;
+    let paths: Vec<PathBuf> = files.archives.iter().map(|(input, _)| input.path.clone()).collect();
+    let mut parts =
+        vec![(named(&paths), Archives::open(files.archives, options, findings).map(shared))];
+    for input in files.compact {
+        findings.files.push(format!("{input}: outcry's compact format"));
+        let name = input.to_string();
+        let file = CompactFile::open(input, options.timezone.as_ref());
+        let has_local_times = file.as_ref().is_ok_and(CompactFile::has_local_times);
+        findings.has_local_times |= has_local_times;
+        findings.has_other_times |= !has_local_times;
+        parts.push((name, file.map(shared)));
+    }
+    for (kind, paths) in files.captures {
+        findings.has_other_times = true;
+        parts.push((
+            named(&paths),
+            CaptureFiles::open(kind, paths, is_only_input, options, findings).map(shared),
+        ));
+    }
+    let good = parts.into_iter().filter_map(|(name, part)| {
+        Some((name, part.map_err(|error| findings.rejections.push(error)).ok()?))
+    });
+    good.collect()
+}
+
+fn named(paths: &[PathBuf]) -> String {
+    let first = paths.first().map_or("no file".into(), |path| path.to_string_lossy());
+    format!("{}{}", Escaped(&first), if paths.len() > 1 { ", …" } else { "" })
+}

@@ -1,0 +1,143 @@
+//! Compares all rows of a stock with the hours of its calendar: on which days it trades, and what is left out.
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+use std::sync::Arc;
+
+use feed::update::{Change, MarketUpdate};
+use protocol::calendar::TradingCalendar;
+use protocol::{MILLISECOND_NS, MINUTE_NS, SECOND_NS, Stamp};
+
+use crate::candle_dates::is_daily_or_longer;
+use crate::trading_days::sessions_on;
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct SessionFit {
+    pub calendar: Arc<TradingCalendar>,
+    /// The numbers of trades, and of candles of less than a day, in and outside of the sessions.
+    pub inside: u64,
+    pub outside: u64,
+    /// The time of the first such row.
+    pub first: Option<Stamp>,
+    /// A candle lies only partly in a session.
+    pub has_cut_candles: bool,
+    /// The dates with rows in their sessions.
+    pub(crate) dates: BTreeSet<u32>,
+    /// The ends of sessions at which a row is the last before the next session.
+    pub(crate) official_closes: BTreeSet<Stamp>,
+    /// The recorded times of the candles of a day or more.
+    pub(crate) long_candles: Vec<Range<Stamp>>,
+    /// The time of the last row in a session.
+    pub(crate) last: Option<Range<Stamp>>,
+    /// Some row lies before its day's open, or after its close.
+    has_extended_hours: bool,
+    /// Some row lies at its day's open or before it, and likewise for the close.
+    reaches_open: bool,
+    reaches_close: bool,
+    date: u32,
+    sessions: Vec<Range<Stamp>>,
+    /// The end of a session, and the number of rows at it. They are inside unless a row outside follows on that day.
+    at_close: Option<(Stamp, u64)>,
+}
+
+impl SessionFit {
+    pub(crate) fn new(calendar: Arc<TradingCalendar>) -> SessionFit {
+        SessionFit {
+            calendar,
+            inside: 0,
+            outside: 0,
+            first: None,
+            has_cut_candles: false,
+            dates: BTreeSet::new(),
+            official_closes: BTreeSet::new(),
+            long_candles: Vec::new(),
+            last: None,
+            has_extended_hours: false,
+            reaches_open: false,
+            reaches_close: false,
+            date: 0,
+            sessions: Vec::new(),
+            at_close: None,
+        }
+    }
+
+    /// Whether the rows are those of other hours. Extended hours lie around the whole session, but another exchange
+    /// covers only a part of it. A single day may just be incomplete.
+    pub fn has_other_hours(&self) -> bool {
+        if self.inside == 0 {
+            return self.outside > 0;
+        }
+        self.has_extended_hours
+            && self.dates.len() > 1
+            && !(self.reaches_open && self.reaches_close)
+    }
+
+    pub(crate) fn follow(&mut self, update: &MarketUpdate) {
+        let open = update.time;
+        let until = last_time(update);
+        if is_daily_or_longer(open, until) {
+            self.long_candles.push(open..until);
+            return;
+        }
+        self.first.get_or_insert(open);
+        let date = self.calendar.local_date(open);
+        if date != self.date {
+            self.end_session();
+            self.date = date;
+            self.sessions = sessions_on(&self.calendar, date);
+        }
+        let Some(hours) = self.hours() else {
+            self.outside += 1;
+            return;
+        };
+        // Some sources give a candle the time of its end.
+        let length_ns = (until.0 - open.0 + MILLISECOND_NS).max(MINUTE_NS);
+        self.reaches_open |= open.0 <= hours.start.0 + length_ns;
+        self.reaches_close |= open.0 + length_ns >= hours.end.0;
+        let mut sessions = self.sessions.iter().cloned();
+        if let Some(session) = sessions.find(|session| open < session.end && until >= session.start)
+        {
+            self.end_session();
+            self.has_cut_candles |= open < session.start || until >= session.end;
+            self.inside += 1;
+            self.dates.insert(date);
+            self.last = Some(open..until);
+            return;
+        }
+        let at_close = self.at_close.take().map_or(0, |(_, count)| count);
+        let mut closes = self.sessions.iter().map(|session| session.end);
+        match closes.find(|close| is_at_close(open, *close) && self.dates.contains(&date)) {
+            Some(close) => self.at_close = Some((close, at_close + 1)),
+            None => {
+                self.outside += at_close + 1;
+                self.has_extended_hours |= !hours.contains(&open);
+            }
+        }
+    }
+
+    /// Call it after the last row too.
+    pub(crate) fn end_session(&mut self) {
+        let Some((close, count)) = self.at_close.take() else { return };
+        self.inside += count;
+        self.official_closes.insert(close);
+        self.last = Some(Stamp(close.0 - 1)..Stamp(close.0 - 1));
+    }
+
+    /// From the open to the close of the current day.
+    fn hours(&self) -> Option<Range<Stamp>> {
+        Some(self.sessions.first()?.start..self.sessions.last()?.end)
+    }
+}
+
+/// The trades of a closing auction are printed within its second.
+pub(crate) fn is_at_close(time: Stamp, close: Stamp) -> bool {
+    (close.0..close.0 + SECOND_NS).contains(&time.0)
+}
+
+/// The last time that an update covers.
+pub(crate) fn last_time(update: &MarketUpdate) -> Stamp {
+    match update.changes.last() {
+        Some(Change::Candle(candle)) => candle.until.max(update.time),
+        _ => update.time,
+    }
+}
