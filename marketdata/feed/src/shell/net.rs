@@ -38,8 +38,11 @@ pub(super) const AGENT: &str = concat!("outcry/", env!("CARGO_PKG_VERSION"));
 /// The timeout for establishing a connection, including TLS.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The part of it that the addresses of a host share, so that a silent one leaves time for the next.
+/// The part of it for TCP. It ends first, so that the error names the silent host or proxy.
 const TCP_TIMEOUT: Duration = Duration::from_secs(8);
+
+/// An address that has not responded after this long no longer holds up the next one (RFC 8305).
+const NEXT_ADDRESS_DELAY: Duration = Duration::from_millis(250);
 
 /// Mozilla's CAs, and those of the system or of `SSL_CERT_FILE` and `SSL_CERT_DIR`.
 static USUAL_ROOTS: LazyLock<RootCertStore> = LazyLock::new(|| {
@@ -191,7 +194,7 @@ fn is_exempt(no_proxy: &str, target: &Target) -> bool {
     let address = target.address();
     let matcher = Matcher::builder().all("proxy").no(no_proxy).build_lossy();
     let uri = format!("http://{address}").parse::<Uri>();
-    no_proxy.split(',').any(|entry| ["*", &address].contains(&entry.trim()))
+    no_proxy.split(',').any(|entry| entry.trim() == address)
         || uri.is_ok_and(|uri| matcher.intercept(&uri).is_none())
 }
 
@@ -308,9 +311,8 @@ fn status_line(response: &Response<Incoming>) -> String {
 }
 
 async fn tcp(target: &Target) -> io::Result<Box<dyn Duplex>> {
-    let mut connector = HttpConnector::new_with_resolver(GaiResolver::new().map_err(failed_lookup));
+    let mut connector = connector(GaiResolver::new().map_err(failed_lookup));
     connector.set_connect_timeout(Some(TCP_TIMEOUT));
-    connector.set_nodelay(true);
     let uri: Uri = format!("http://{}", target.address()).parse().map_err(io::Error::other)?;
     match connector.oneshot(uri).await {
         Ok(stream) => Ok(Box::new(stream.into_inner())),
@@ -321,6 +323,13 @@ async fn tcp(target: &Target) -> io::Result<Box<dyn Duplex>> {
             })
         }
     }
+}
+
+fn connector<R>(resolver: R) -> HttpConnector<R> {
+    let mut connector = HttpConnector::new_with_resolver(resolver);
+    connector.set_connection_attempt_delay(Some(NEXT_ADDRESS_DELAY));
+    connector.set_nodelay(true);
+    connector
 }
 
 fn failed_lookup(error: io::Error) -> io::Error {
@@ -350,7 +359,29 @@ pub fn tls_config(options: &NetOptions) -> Result<ClientConfig, Error> {
 
 #[cfg(test)]
 mod tests {
+    use futures_util::FutureExt;
+    use futures_util::future::join_all;
+    use tokio::net::{TcpListener, TcpSocket, TcpStream};
+
     use super::*;
+
+    #[tokio::test]
+    async fn the_next_address_is_tried_while_a_silent_one_of_its_family_is_still_awaited() {
+        let socket = TcpSocket::new_v4().unwrap();
+        socket.bind(([127, 0, 0, 1], 0).into()).unwrap();
+        let silent = socket.listen(1).unwrap();
+        let working = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let addresses = [&silent, &working].map(|listener| listener.local_addr().unwrap());
+        // A listener whose queue is full ignores further attempts.
+        let mut queued = Box::pin(join_all((0..4).map(|_| TcpStream::connect(addresses[0]))));
+        assert!((&mut queued).now_or_never().is_none());
+
+        let resolver =
+            tower::service_fn(move |_| async move { io::Result::Ok(addresses.into_iter()) });
+        let connecting = connector(resolver).oneshot(Uri::from_static("http://venue.test"));
+        let stream = timeout(CONNECT_TIMEOUT, connecting).await.unwrap().unwrap();
+        assert_eq!(stream.inner().peer_addr().unwrap(), addresses[1]);
+    }
 
     #[test]
     fn an_address_is_taken_apart() {
