@@ -10,16 +10,28 @@ use std::collections::VecDeque;
 
 use protocol::SECOND_NS;
 
-/// Default waits after a rejection without `Retry-After`: 429 means slow down, 418 is a ban of two minutes
-/// or more.
-const SLOW_DOWN_S: u64 = 10;
+/// Default waits after a rejection without `Retry-After`. A 429 means slow down, and both venues count requests by
+/// the minute. A 418 is a ban of two minutes or more.
+const SLOW_DOWN_S: u64 = 60;
 const BAN_S: u64 = 120;
 /// 403 and 451 block the whole IP address, and rarely state for how long.
-pub const BLOCKED_S: u64 = 300;
+const BLOCKED_S: u64 = 300;
 /// The longest `Retry-After` that is honored: bans last at most three days.
 const RETRY_AFTER_MAX_S: u64 = 3 * 24 * 3_600;
 /// The maximum number of remembered requests. Beyond it, the oldest are merged.
 const SPENT_MAX: usize = 4_096;
+
+/// The time before which no request may follow this response. 0 if it asks for no wait.
+pub(crate) fn retry_at_ns(now_ns: u64, status: u16, retry_after_s: Option<u64>) -> u64 {
+    let wait_s = match (retry_after_s, status) {
+        (Some(wait_s), _) => wait_s.clamp(1, RETRY_AFTER_MAX_S),
+        (None, 429) => SLOW_DOWN_S,
+        (None, 418) => BAN_S,
+        (None, 403 | 451) => BLOCKED_S,
+        (None, _) => return 0,
+    };
+    now_ns.saturating_add(wait_s * SECOND_NS)
+}
 
 /// Whether an HTTP status rejects our IP address rather than the request.
 pub fn is_ip_block(status: u16) -> bool {
@@ -91,16 +103,8 @@ impl Budget {
         retry_after_s: Option<u64>,
         used: Option<u32>,
     ) {
-        let wait_s = match status {
-            429 => retry_after_s.unwrap_or(SLOW_DOWN_S),
-            418 => retry_after_s.unwrap_or(BAN_S),
-            403 | 451 => retry_after_s.unwrap_or(BLOCKED_S),
-            _ => retry_after_s.unwrap_or(0),
-        };
-        if wait_s > 0 {
-            let wait_ns = wait_s.min(RETRY_AFTER_MAX_S) * SECOND_NS;
-            self.blocked_until_ns = self.blocked_until_ns.max(now_ns.saturating_add(wait_ns));
-        }
+        self.blocked_until_ns =
+            self.blocked_until_ns.max(retry_at_ns(now_ns, status, retry_after_s));
         self.expire(now_ns);
         let ours: u64 = self.spent.iter().map(|&(_, weight)| u64::from(weight)).sum();
         let others = u64::from(used.unwrap_or(0)).saturating_sub(ours);
@@ -177,7 +181,8 @@ mod tests {
         }
         check(200, None, 0);
         check(429, Some(7), 7);
-        check(429, None, SLOW_DOWN_S);
+        check(429, Some(0), 1);
+        check(429, None, 60);
         check(418, None, BAN_S);
         check(418, Some(u64::MAX), RETRY_AFTER_MAX_S);
         check(403, None, BLOCKED_S);

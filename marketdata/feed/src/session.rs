@@ -16,7 +16,7 @@ mod trades;
 
 use crate::adapter::{Action, Input, Mark, Note, Sink};
 use crate::book::LevelChange;
-use crate::budget::{BLOCKED_S, is_ip_block};
+use crate::budget::{is_ip_block, retry_at_ns};
 use crate::idle::IdleCheck;
 use crate::message::{Item, ParsedMessage, Symbol};
 use crate::venue::{Venue, regional_advice};
@@ -449,18 +449,10 @@ impl Session {
         body: &[u8],
         sink: &mut S,
     ) {
-        // These apply to our IP address, not the symbol. Without `Retry-After`, wait a minute; longer for a ban.
+        let until = retry_at_ns(now, status, retry_after_s);
+        self.connection.blocked_until = self.connection.blocked_until.max(until);
+        // These apply to our IP address, not the symbol.
         let is_blocked = status == 429 || is_ip_block(status);
-        if is_blocked {
-            let known_s = match status {
-                429 => 60,
-                418 => 120,
-                _ => BLOCKED_S,
-            };
-            let wait_s = retry_after_s.unwrap_or(known_s).max(1);
-            let until = now.saturating_add(wait_s.saturating_mul(SECOND_NS));
-            self.connection.blocked_until = self.connection.blocked_until.max(until);
-        }
         let is_permanent =
             matches!(status, 400..=499) && !is_blocked && !matches!(status, 408 | 425);
         if let Some(source) = take_check_request(&mut self.sources, id) {

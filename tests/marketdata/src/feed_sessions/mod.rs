@@ -11,6 +11,7 @@ use feed::adapter::{
 };
 use feed::binance::Binance;
 use feed::bitget::{Bitget, Channel, Product, Version};
+use feed::budget::Budget;
 use feed::session::{Session, SessionOptions, Source};
 use protocol::Side;
 use protocol::feed::{FeedEvent, FeedState};
@@ -368,6 +369,22 @@ fn no_request_is_sent_during_retry_after() {
     harness.later(1);
     harness.respond(200, None, &snapshot(10, "1@99/1@101"));
     assert_eq!(harness.state(), FeedState::Synced);
+}
+
+#[test]
+fn a_session_waits_as_long_as_the_budget_of_all_requests() {
+    for (status, retry_after_s) in
+        [(429, None), (429, Some(u64::MAX)), (418, None), (503, Some(30))]
+    {
+        let mut harness = Harness::spot();
+        harness.respond(status, retry_after_s, "{}");
+        let mut budget = Budget::new(1, SECOND);
+        budget.handle_response(harness.now, status, retry_after_s, None);
+        harness.later((budget.blocked_until_ns() - harness.now) / SECOND - 1);
+        assert_eq!(harness.requests(), 1, "{status} {retry_after_s:?}");
+        harness.later(1);
+        assert_eq!(harness.requests(), 2, "{status} {retry_after_s:?}");
+    }
 }
 
 #[test]
