@@ -152,7 +152,8 @@ fn verdict(
     }
     let state = symbol.state();
     let book = state.book.finding(Duration::from_nanos(check.options.session.delay_max_ns));
-    if !state.book.has_snapshot() {
+    // A venue that cannot be reached, or that rejects the book, shows nothing about the feed. A silent one does.
+    if !state.book.has_snapshot() && !state.usability.is_subscribed {
         return (book.verdict(), book.describe("book"));
     }
     let mut details = Vec::from_iter(state.usability.fault());

@@ -2,7 +2,7 @@
 //! Numbers here are in 10^-12 of the venue's own units.
 
 use protocol::feed::FEED_SCALE_MAX;
-use protocol::{Amount, InstrumentStatus};
+use protocol::{Amount, InstrumentStatus, Side};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
@@ -208,6 +208,7 @@ pub fn server_time(body: &[u8]) -> Option<u64> {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ListedTrade {
     pub id: u64,
+    pub taker: Side,
     pub price: u128,
     pub quantity: u128,
 }
@@ -220,11 +221,24 @@ pub fn listed_trades(body: &[u8]) -> Result<Vec<ListedTrade>, String> {
         let id = ["a", "tradeId", "execId"].iter().find_map(|field| unsigned(trade.get(field)?));
         Ok(ListedTrade {
             id: id.ok_or("a trade without an id")?,
+            taker: listed_taker(trade).ok_or("a trade without a side")?,
             price: number(trade, "p")?.or(number(trade, "price")?).ok_or("no price")?,
             quantity: number(trade, "q")?.or(number(trade, "size")?).ok_or("no quantity")?,
         })
     };
     trades.iter().map(listed).collect()
+}
+
+/// Binance says whether the buyer was the maker. Bitget names the taker's side, in some lists with a capital letter.
+fn listed_taker(trade: &Value) -> Option<Side> {
+    if let Some(is_buyer_maker) = trade["m"].as_bool() {
+        return Some(if is_buyer_maker { Side::Sell } else { Side::Buy });
+    }
+    match trade["side"].as_str()? {
+        "buy" | "Buy" => Some(Side::Buy),
+        "sell" | "Sell" => Some(Side::Sell),
+        _ => None,
+    }
 }
 
 /// Returns the mark price in Binance's response, which is one object or a list. `None` if the list is empty.

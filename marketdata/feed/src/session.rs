@@ -40,7 +40,7 @@ const REJECTED_RETRY_NS: u64 = 600 * SECOND_NS;
 const RATE_LIMITED: &str = "waits for request weight: lower feed.levels_max, or drop books";
 const UNREADABLE: &str = "a message could not be read";
 /// Bitget accepts a subscription to a symbol that it has renamed, and then sends nothing.
-const NO_SNAPSHOT: &str = "no snapshot came: check the symbol's name at the venue";
+pub const NO_SNAPSHOT: &str = "no snapshot came: check the symbol's name at the venue";
 /// The maximum number of sources in one session.
 pub const SOURCES_MAX: usize = 10_000;
 

@@ -135,18 +135,24 @@ def with_id(change):
     return lambda text: re.sub(r'("a": |"tradeId": ")(\d+)', lambda found: f"{found[1]}{change(int(found[2]))}", text)
 
 
+def with_other_side(text):
+    return text.replace('"m": true', '"m": false').replace('"side": "sell"', '"side": "buy"')
+
+
 TRADE = 'aggTrade|"trade"'
 REJECTION = '{"event":"error","code":30001,"msg":"no such channel:trade,instId:BTCUSDT"}'
 BROKEN_FEEDS = [
     (["binance-usdm"], dropped("markPrice"), "mark wrong: no price has come"),
     (["binance-usdm"], dropped("markPrice", keeps=lambda count: count < 10), "mark wrong: no price has come"),
     (["binance-usdm"], altered("markPrice", with_price('"101"')), "mark wrong: 101 in the feed, and 100 at the venue"),
-    (VENUES, dropped(TRADE), "trades wrong: they have stopped: 0 of"),
+    (VENUES, dropped(TRADE), "trades wrong: 0 of"),
     (["binance", "bitget"], dropped('("a": |"tradeId": ")\\d*[02468]\\b'), "trades wrong: "),
-    (["binance"], dropped(TRADE, keeps=lambda count: count < 10), "trades wrong: they have stopped"),
+    (["binance"], dropped(TRADE, keeps=lambda count: count < 10), "trades wrong: "),
     (VENUES, altered(TRADE, with_id(lambda number: 5)), "trades wrong: "),
     (VENUES, altered(TRADE, with_price('"101"')), "trades wrong: 0 of"),
     (VENUES, altered(TRADE, lambda text: re.sub(r'"(q|size)": "1"', r'"\1": "2"', text)), "trades wrong: 0 of"),
+    (VENUES, altered(TRADE, with_other_side), "is a buy of 1 at 100 in the feed, and a sell of 1 at 100 at the venue"),
+    (["bitget"], altered(TRADE, with_other_side, keeps=lambda count: count % 15 != 14), "is a buy of 1 at 100"),
     (VENUES, altered(TRADE, with_price("null")), "trades wrong: "),
     (["bitget"], altered(TRADE, lambda text: REJECTION), "trades down: 30001 no such channel"),
 ]
@@ -204,7 +210,7 @@ def test_ids_that_need_not_be_consecutive_pass(binary, venue, tmp_path):
     assert status == 0 and "trades right" in lines[0], lines
 
 
-def test_the_trades_that_one_reconnect_misses_pass(binary, venue, tmp_path):
+def test_the_trades_that_one_reconnect_misses_are_right(binary, venue, tmp_path):
     def disconnect():
         followed = until(lambda: list(venue.subscribers), "the stream")[0]
         until(lambda: "/api/v3/aggTrades" in venue.paths, "the first list of trades")
@@ -215,7 +221,97 @@ def test_the_trades_that_one_reconnect_misses_pass(binary, venue, tmp_path):
 
     with venue.trading(has_trades=True):
         status, lines, _ = check(binary, tmp_path, venue.urls, ["binance"], disconnect, seconds=8)
-    assert status == 0, lines
+    assert status != 1 and "trades right" in lines[0], lines
+
+
+def books_of(venue):
+    """The connections that get updates of the book."""
+    return [stream for stream in venue.subscribers if stream.channels or "@depth" in stream.path]
+
+
+def wait_for_start(venue):
+    """The first list of trades is requested when the followed feed is synced."""
+    until(lambda: any(path.endswith(("aggTrades", "fills")) for path in venue.paths.copy()), "the start")
+
+
+@pytest.mark.parametrize(("count", "expected_status", "expected"), [(20, 3, "not checked"), (2, 1, "wrong")])
+def test_a_lost_last_trade_is_not_taken_for_a_stream_that_has_stopped(
+    binary, venue, tmp_path, count, expected_status, expected
+):
+    class Trades(list):
+        """The first list is empty, and the trades follow it at once."""
+
+        def __getitem__(self, part):
+            listed = super().__getitem__(part)
+            for _ in range(count - len(self)):
+                venue.trade()
+            return listed
+
+    venue.trade_ids = Trades()
+    venue.alter = dropped(TRADE, keeps=lambda number: number != count - 1)
+    with venue.trading():
+        status, [line], _ = check(binary, tmp_path, venue.urls, ["binance"])
+    assert status == expected_status and f"trades {expected}: {count - 1} of {count} came" in line, line
+
+
+@pytest.mark.parametrize("name", ["binance", "bitget"])
+def test_a_wrong_book_that_a_gap_repairs_never_passes(binary, venue, tmp_path, name):
+    def spoil_and_skip():
+        wait_for_start(venue)
+        with venue.lock:
+            venue.update({100: "3"})
+            venue.asks[Decimal("100.20")] = "7"
+            venue.update_id += 1
+
+    with venue.trading():
+        status, [line], _ = check(binary, tmp_path, venue.urls, [name], spoil_and_skip, seconds=8)
+    assert status == 3 and "book not checked: it was resynchronized after update" in line, line
+
+
+@pytest.mark.parametrize(
+    ("quantity", "expected_status", "expected"),
+    [("7", 1, "ask 20 is 10 at 100.2 in the feed, and 7 at 100.2 at the venue"), ("10", 0, "book right")],
+)
+def test_a_snapshot_of_the_same_update_is_compared_with_the_book_that_it_replaces(
+    binary, venue, tmp_path, quantity, expected_status, expected
+):
+    def send_snapshot():
+        wait_for_start(venue)
+        [followed] = books_of(venue)
+        with venue.lock:
+            venue.update({100: "3"})
+            venue.asks[Decimal("100.20")] = quantity
+            venue.send_snapshot(followed, followed.channels[0])
+
+    status, [line], _ = check(binary, tmp_path, venue.urls, ["bitget"], send_snapshot)
+    assert status == expected_status and expected in line, line
+
+
+def test_a_venue_that_accepts_the_subscriptions_and_sends_nothing_is_unusable(binary, venue, tmp_path):
+    venue.alter = lambda text: None
+    with venue.trading():
+        status, lines, _ = check(binary, tmp_path, venue.urls, VENUES)
+    assert status == 1 and all("UNUSABLE" in line for line in lines), lines
+
+
+def test_a_book_that_the_venue_rejects_is_not_checked(binary, venue, tmp_path):
+    venue.alter = lambda text: REJECTION.replace("trade", "books")
+    status, [line], _ = check(binary, tmp_path, venue.urls, ["bitget"])
+    assert status == 3 and "no such channel" in line, line
+
+
+def test_a_snapshot_during_the_comparison_does_not_hide_a_silent_stream(binary, venue, tmp_path):
+    def send_snapshot():
+        wait_for_start(venue)
+        venue.update({100: "3"})
+        until(lambda: len(books_of(venue)) > 1, "the fresh snapshot")
+        followed = books_of(venue)[0]
+        with venue.lock:
+            venue.send_snapshot(followed, followed.channels[0])
+
+    venue.alter = dropped('"action": "update"')
+    status, [line], _ = check(binary, tmp_path, venue.urls, ["bitget"], send_snapshot)
+    assert status == 1 and "has not come in time" in line, line
 
 
 def test_a_book_whose_updates_stop_is_unusable(binary, venue, tmp_path):
@@ -236,17 +332,14 @@ def test_a_book_whose_updates_stop_is_unusable(binary, venue, tmp_path):
 def test_a_stopped_book_that_equals_the_fresh_snapshot_never_agrees(
     binary, venue, tmp_path, quantities, delay_max_ms, verdict
 ):
-    def books():
-        return [subscriber for subscriber in venue.subscribers if subscriber.channels]
-
     def miss_updates():
-        followed = until(books, "a book")[0]
+        followed = until(lambda: books_of(venue), "a book")[0]
         with venue.lock:
             venue.update({100: "3"})
             followed.is_silent = True
             venue.update({100: "4"})
             venue.update({100: "3"})
-        until(lambda: len(books()) > 1, "the fresh snapshot")
+        until(lambda: len(books_of(venue)) > 1, "the fresh snapshot")
         for quantity in quantities:
             venue.update({100: quantity})
 

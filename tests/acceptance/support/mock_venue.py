@@ -174,11 +174,11 @@ class MockVenue:
                 return 2, {"symbol": symbol, "price": str(max(self.bids))}
             case "aggTrades":
                 newest = self.trade_ids[-int(query["limit"]) :]
-                return 4, [{"a": number, "p": str(max(self.bids)), "q": "1"} for number in newest]
+                return 4, [{"a": number, "p": str(max(self.bids)), "q": "1", "m": True} for number in newest]
             case "fills":
                 newest = self.trade_ids[-int(query["limit"]) :][::-1]
-                price = str(max(self.bids))
-                return 0, {"data": [{"tradeId": str(number), "price": price, "size": "1"} for number in newest]}
+                fields = {"price": str(max(self.bids)), "size": "1", "side": "Sell"}
+                return 0, {"data": [{"tradeId": str(number), **fields} for number in newest]}
             case "premiumIndex":
                 return 1, {"symbol": symbol, "markPrice": str(max(self.bids))}
             case "time":

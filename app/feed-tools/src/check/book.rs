@@ -1,7 +1,9 @@
 //! The comparison of a followed book with that of a new connection, at the same update.
+//!
+//! The followed feed repairs its book with snapshots, after which that comparison cannot show an earlier error. So each of
+//! them is compared with the book that it replaces.
 
 use std::collections::BTreeMap;
-use std::collections::btree_map::Entry;
 use std::time::{Duration, Instant};
 
 use feed::adapter::{Venue, is_proof_of_wrong_book};
@@ -18,19 +20,24 @@ pub(super) enum Role {
 }
 
 /// A book at one update.
+#[derive(Clone)]
 struct KeptBook {
     book: FeedBook,
     scales: (u8, u8),
     received: Instant,
+    /// No update has followed its snapshot. Two equal snapshots would prove nothing about a stream.
+    is_snapshot: bool,
 }
 
 #[derive(Default)]
 pub(super) struct BookComparison {
     /// The books of each [`Role`] by update, from the comparison's start until its result or its timeout.
     kept: Option<[BTreeMap<u64, KeptBook>; 2]>,
-    /// The update of the followed book's snapshot. Two equal snapshots would prove nothing about its stream.
-    snapshot: Option<u64>,
+    /// The followed book as of its last message.
+    followed: Option<KeptBook>,
     is_loading_snapshot: bool,
+    /// The first update of the followed book that a snapshot of another update has replaced with other levels.
+    replaced: Option<u64>,
     result: Option<Finding>,
     /// The last reason why a feed was out of sync.
     problem: Option<String>,
@@ -38,12 +45,14 @@ pub(super) struct BookComparison {
 
 impl BookComparison {
     pub(super) fn has_snapshot(&self) -> bool {
-        self.snapshot.is_some()
+        self.followed.is_some()
     }
 
     pub(super) fn begin(&mut self) {
-        if self.has_snapshot() && self.result.is_none() {
+        if let Some(followed) = self.followed.clone().filter(|_| self.result.is_none()) {
             self.kept = Some(Default::default());
+            // A quiet book may get no update during its comparison.
+            self.offer(Role::Followed, followed);
         }
     }
 
@@ -72,39 +81,62 @@ impl BookComparison {
             FeedEvent::FeedBookReset(_) if role == Role::Followed => {
                 self.is_loading_snapshot = !has_book(source) || !venue.has_only_snapshots();
             }
-            FeedEvent::FeedBookCommitted(committed) => {
-                if role == Role::Followed && std::mem::take(&mut self.is_loading_snapshot) {
-                    self.snapshot = Some(committed.update);
+            FeedEvent::FeedBookCommitted(_) => {
+                let Some(book) = source.book().cloned() else { return };
+                let scales = source.scales();
+                let book = KeptBook { book, scales, received: Instant::now(), is_snapshot: false };
+                match role {
+                    Role::Followed => self.follow(book),
+                    Role::Fresh => self.offer(role, book),
                 }
-                self.offer(role, source);
             }
             _ => {}
         }
     }
 
-    /// Keeps the source's book, and compares it if the other feed has had the same update.
-    pub(super) fn offer(&mut self, role: Role, source: &FeedSource) {
-        let Some(kept) = &mut self.kept else { return };
-        let Some(book) = source.book().filter(|book| book.update != 0 && has_book(source)) else {
-            return;
-        };
-        let update = book.update;
-        let Entry::Vacant(entry) = kept[role as usize].entry(update) else { return };
-        entry.insert(KeptBook {
-            book: book.clone(),
-            scales: source.scales(),
-            received: Instant::now(),
-        });
+    fn follow(&mut self, mut new: KeptBook) {
+        new.is_snapshot = std::mem::take(&mut self.is_loading_snapshot);
+        if let Some(old) = self.followed.take() {
+            let update = old.book.update;
+            if update != 0 && update == new.book.update {
+                // It was reloaded, or a snapshot was merged into it.
+                new.is_snapshot = old.is_snapshot;
+                if let Err(difference) = compare(&old, &new) {
+                    self.differs(update, &difference);
+                }
+            } else if new.is_snapshot && compare(&old, &new).is_err() {
+                self.replaced.get_or_insert(update);
+            }
+        }
+        // A snapshot would hide that the stream has stopped.
+        if !new.is_snapshot {
+            self.offer(Role::Followed, new.clone());
+        }
+        self.followed = Some(new);
+    }
+
+    /// Keeps a book, and compares it if the other feed has had the same update.
+    fn offer(&mut self, role: Role, book: KeptBook) {
+        let update = book.book.update;
+        let Some(kept) = self.kept.as_mut().filter(|_| update != 0) else { return };
+        kept[role as usize].entry(update).or_insert(book);
         let [Some(followed), Some(fresh)] = kept.each_ref().map(|books| books.get(&update)) else {
             return;
         };
         match compare(followed, fresh) {
-            Ok(levels) if levels == 0 || self.snapshot == Some(update) => {}
-            Ok(levels) => self.end(Finding::Right(format!("{levels} levels at update {update}"))),
-            Err(difference) => {
-                self.end(Finding::Differs(format!("at update {update}, {difference}")))
-            }
+            Ok(levels) if levels == 0 || followed.is_snapshot => {}
+            Ok(levels) => self.end(match self.replaced {
+                None => Finding::Right(format!("{levels} levels at update {update}")),
+                Some(replaced) => Finding::NotChecked(format!(
+                    "it was resynchronized after update {replaced}, so only the later updates were compared: check again"
+                )),
+            }),
+            Err(difference) => self.differs(update, &difference),
         }
+    }
+
+    fn differs(&mut self, update: u64, difference: &str) {
+        self.end(Finding::Differs(format!("at update {update}, {difference}")));
     }
 
     fn end(&mut self, finding: Finding) {
@@ -116,11 +148,10 @@ impl BookComparison {
         if let Some(finding) = self.result.clone().or_else(|| self.missed_change(delay_max)) {
             return finding;
         }
-        let last_update = self.last_followed().map(|followed| followed.book.update);
-        let reason = match (&self.problem, self.snapshot) {
+        let reason = match (&self.problem, &self.followed) {
             (Some(problem), _) => problem,
             (None, None) => "the venue has sent no book",
-            (None, snapshot) if snapshot == last_update => {
+            (None, Some(followed)) if followed.is_snapshot => {
                 "no update has followed the snapshot: check for longer, or a busier symbol"
             }
             (None, Some(_)) => "no fresh snapshot could be compared at the same update",
@@ -128,17 +159,13 @@ impl BookComparison {
         Finding::NotChecked(reason.to_owned())
     }
 
-    fn last_followed(&self) -> Option<&KeptBook> {
-        self.kept.as_ref()?[Role::Followed as usize].values().next_back()
-    }
-
     /// A change that the venue has shown to the new connection, and that is overdue at the followed one.
     fn missed_change(&self, delay_max: Duration) -> Option<Finding> {
-        let followed = self.last_followed()?;
-        let last = followed.book.update;
-        let fresh = self.kept.as_ref()?[Role::Fresh as usize].values();
-        let mut overdue =
-            fresh.filter(|fresh| fresh.book.update > last && fresh.received.elapsed() > delay_max);
+        let [followed, fresh] = self.kept.as_ref()?;
+        let (&last, followed) = followed.last_key_value()?;
+        let mut overdue = fresh
+            .values()
+            .filter(|fresh| fresh.book.update > last && fresh.received.elapsed() > delay_max);
         overdue.find_map(|fresh| {
             let difference = compare(followed, fresh).err()?;
             let update = fresh.book.update;

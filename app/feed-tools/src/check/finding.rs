@@ -23,7 +23,7 @@ pub(super) enum Finding {
     /// The venue has answered that it has nothing to compare, as a quiet market does.
     NothingListed(&'static str),
     NotChecked(String),
-    /// The feed lacks what the venue has.
+    /// The feed lacks what the venue has, or has another trade or mark price.
     Missing(String),
     /// The book is not the venue's at the same update.
     Differs(String),

@@ -90,12 +90,10 @@ impl Listener for CheckListener {
     }
 
     fn tick(&mut self, now_ns: u64) -> Result<(), Failure> {
-        for source in self.feeds.sources() {
-            let mut state = self.check.symbols[source.definition().source as usize].state();
-            // A quiet book may get no update during its comparison.
-            state.book.offer(self.role, source);
-            if self.role == Role::Followed {
-                state.usability.observe(now_ns, source);
+        if self.role == Role::Followed {
+            for source in self.feeds.sources() {
+                let symbol = &self.check.symbols[source.definition().source as usize];
+                symbol.state().usability.observe(now_ns, source);
             }
         }
         Ok(())

@@ -6,6 +6,7 @@ use std::time::Instant;
 use feed::description::{ListedTrade, listed_trades, mark_price};
 use feed::shell::clock::now_ns;
 use live_feed::venues::ask;
+use protocol::Side;
 use protocol::feed::FEED_SCALE_MAX;
 
 use super::finding::{Finding, decimal, is_too_many};
@@ -32,7 +33,7 @@ pub(super) fn compare_trades(check: &Check, symbol: &CheckedSymbol, began: Insta
             continue;
         }
         let usable_by_ns = previous_request_ns.replace(now_ns());
-        let streamed_id = symbol.state().trades.keys().next_back().copied();
+        let streamed_id = symbol.state().last_trade_id();
         let request = symbol.venue.recent_trades_request(&symbol.name);
         let mut listed = match ask(&check.options, &*symbol.venue, request, listed_trades) {
             Ok(listed) => listed,
@@ -45,17 +46,17 @@ pub(super) fn compare_trades(check: &Check, symbol: &CheckedSymbol, began: Insta
         if usable_since_ns().is_none_or(|since_ns| Some(since_ns) > usable_by_ns) {
             continue;
         }
-        let has_caught_up =
-            check.wait_for_stream(|| symbol.state().trades.keys().next_back().copied() >= last_id);
+        check.wait_for_stream(|| symbol.state().last_trade_id() >= last_id);
         counts.add(&listed, symbol);
-        if !has_caught_up {
-            return Finding::Missing(format!("they have stopped: {}", counts.evidence()));
-        }
         finding = if counts.listed == 0 && streamed_id > previous_id {
             Finding::NotChecked("the venue lists none of the streamed trades".to_owned())
         } else {
             counts.finding()
         };
+        // Each further list would only prolong the check by another wait.
+        if matches!(finding, Finding::Missing(_)) && began.elapsed() >= check.duration {
+            break;
+        }
     }
     finding
 }
@@ -66,32 +67,55 @@ struct TradeCounts {
     streamed: u64,
     /// Streamed trades whose ids lie between those of a list, and are not in it.
     unlisted: u64,
+    /// The first trade that the stream has with another side, quantity or price.
+    difference: Option<String>,
+    /// The newest listed trade, if the stream has neither it nor a later one.
+    awaited_id: Option<u64>,
 }
 
 impl TradeCounts {
     fn add(&mut self, listed: &[ListedTrade], symbol: &CheckedSymbol) {
-        let streamed = &symbol.state().trades;
-        let has_come = |listed: &&ListedTrade| {
-            streamed.get(&listed.id).is_some_and(|trade| {
-                trade.quantity == listed.quantity && is_near(trade.price, listed.price)
-            })
-        };
+        let state = symbol.state();
+        let streamed = &state.trades;
         self.listed += listed.len() as u64;
-        self.streamed += listed.iter().filter(has_come).count() as u64;
+        for theirs in listed {
+            let Some(ours) = streamed.get(&theirs.id) else { continue };
+            if ours.taker == theirs.taker
+                && ours.quantity == theirs.quantity
+                && is_near(ours.price, theirs.price)
+            {
+                self.streamed += 1;
+            } else if self.difference.is_none() {
+                self.difference = Some(format!(
+                    "trade {} is {} in the feed, and {} at the venue",
+                    ours.id,
+                    describe(ours.taker, ours.quantity, ours.price),
+                    describe(theirs.taker, theirs.quantity, theirs.price),
+                ));
+            }
+        }
         let ids = BTreeSet::from_iter(listed.iter().map(|trade| trade.id));
         if let Some((first, last)) = ids.first().zip(ids.last()) {
             let unlisted = streamed.range(first..=last).filter(|(id, _)| !ids.contains(id));
             self.unlisted += unlisted.count() as u64;
+            self.awaited_id = Some(*last);
         }
+        self.awaited_id.take_if(|id| Some(*id) <= state.last_trade_id());
     }
 
     fn finding(&self) -> Finding {
+        let evidence = self.evidence();
         if self.listed == 0 {
             Finding::NothingListed("the venue lists no new trade")
+        } else if let Some(difference) = &self.difference {
+            Finding::Missing(format!("{evidence}, and {difference}"))
         } else if is_too_many(self.listed - self.streamed + self.unlisted, self.listed) {
-            Finding::Missing(self.evidence())
+            Finding::Missing(evidence)
+        } else if let Some(id) = self.awaited_id {
+            // Only a later trade could tell a lost one from a stream that has stopped.
+            Finding::NotChecked(format!("{evidence}, but not the last one, trade {id}"))
         } else {
-            Finding::Right(self.evidence())
+            Finding::Right(evidence)
         }
     }
 
@@ -102,6 +126,12 @@ impl TradeCounts {
             unlisted => format!("{evidence}, and {unlisted} that it does not list"),
         }
     }
+}
+
+fn describe(taker: Side, quantity: u128, price: u128) -> String {
+    let side = if taker == Side::Buy { "buy" } else { "sell" };
+    let [quantity, price] = [quantity, price].map(|count| decimal(count, FEED_SCALE_MAX));
+    format!("a {side} of {quantity} at {price}")
 }
 
 /// The stream must go on, and have the venue's price. `None` if the market has no mark price.

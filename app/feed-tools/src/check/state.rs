@@ -73,6 +73,12 @@ impl Check {
     }
 }
 
+impl SymbolState {
+    pub(super) fn last_trade_id(&self) -> Option<u64> {
+        self.trades.keys().next_back().copied()
+    }
+}
+
 impl CheckedSymbol {
     pub(super) fn state(&self) -> MutexGuard<'_, SymbolState> {
         lock(&self.state)

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use feed::session::NO_SNAPSHOT;
 use marketdata::FeedSource;
 use protocol::feed::{FeedChannel, FeedState};
 use protocol::{MILLISECOND_NS, SECOND_NS, Side};
@@ -10,7 +11,7 @@ use super::finding::{decimal, is_too_many};
 
 /// The time that a feed has to become usable for the first time.
 pub(super) const START_TIMEOUT: Duration = Duration::from_secs(5);
-/// This much more of an outage is tolerated, so that one reconnect passes in a short check too.
+/// This much more of an outage is tolerated, so that one reconnect does not make a short check fail.
 const RECONNECT_NS: u64 = SECOND_NS;
 
 #[derive(Default)]
@@ -21,6 +22,8 @@ pub(super) struct Usability {
     pub(super) trades_since_ns: Option<u64>,
     /// `None` until the start is over.
     pub(super) observed_ns: Option<u64>,
+    /// Its stream has opened, and no request of its book has failed or been rejected since.
+    pub(super) is_subscribed: bool,
     usable_ns: u64,
     total_ns: u64,
     last_problem: String,
@@ -39,6 +42,10 @@ impl Usability {
             self.last_problem = problem;
         } else {
             self.since_ns.get_or_insert(now);
+        }
+        if let Some(status) = source.status().filter(|status| status.state != FeedState::Connecting)
+        {
+            self.is_subscribed = matches!(status.reason.as_str(), "" | NO_SNAPSHOT);
         }
         if streams_trades(source) {
             self.trades_since_ns.get_or_insert(now);
