@@ -5,7 +5,7 @@ export type Amount = string | number | bigint;
  */
 export declare const ONE = 100000000n;
 /**
- * The amount as the API takes it.
+ * The amount as the API takes it, which is without an exponent.
  * @param {Amount} amount
  */
 export declare function text(amount: Amount): string;

@@ -6,16 +6,23 @@
  */
 
 export const ONE = 100_000_000n;
+const WITH_EXPONENT = /^(-?)(\d+)(?:\.(\d+))?e([+-]?\d{1,2})$/i;
 
 /**
- * The amount as the API takes it.
+ * The amount as the API takes it, which is without an exponent.
  * @param {Amount} amount
  */
 export function text(amount) {
   if (typeof amount === 'number' && !Number.isSafeInteger(amount)) {
     throw new TypeError(`${amount} is not exact: pass it as a string`);
   }
-  return String(amount);
+  const [, sign, whole, fraction = '', exponent] = WITH_EXPONENT.exec(String(amount)) ?? [];
+  if (whole === undefined) return String(amount);
+  const decimals = fraction.length - Number(exponent);
+  const digits = BigInt(whole + fraction);
+  if (decimals <= 0) return `${sign}${digits * 10n ** BigInt(-decimals)}`;
+  const padded = String(digits).padStart(decimals + 1, '0');
+  return `${sign}${padded.slice(0, -decimals)}.${padded.slice(-decimals)}`;
 }
 
 /** @param {Amount} amount */

@@ -41,6 +41,16 @@ test('fractions that are not strings are rejected', async ({ exchange }) => {
   await expect(exchange.order('LTCUSDT', 'BUY', 90.1, 1)).rejects.toThrow('not exact');
 });
 
+test('an amount may have an exponent', async ({ onTestFinished }) => {
+  const symbols = { 'TINY/USDT': { price: '1e-3', tickSize: '1E-6' } };
+  const server = await Server.start({ symbols, fees: { taker: '2e-3' } });
+  onTestFinished(() => server.stop());
+  const exchange = await server.exchange({ USDT: '1.5e+3' });
+  expect([await exchange.price('TINYUSDT'), await exchange.balance('USDT')]).toEqual(['0.00100000', '1500.00000000']);
+  const order = await exchange.order('TINYUSDT', 'BUY', '9.99e-4', '100000e-1');
+  expect(order).toMatchObject({ price: '0.00099900', origQty: '10000.00000000' });
+});
+
 test('deposits and withdrawals change the balance', async ({ exchange }) => {
   await exchange.deposit('BTC', '0.5');
   await exchange.withdraw('USDT', 1_000_000n);

@@ -46,6 +46,14 @@ def test_floats_are_rejected(exchange):
         exchange.order("LTCUSDT", "BUY", price=90.1, quantity=1)
 
 
+def test_an_amount_may_have_an_exponent():
+    symbols = {"TINY/USDT": {"price": "1e-3", "tick_size": "1E-6", "min_notional": ".5"}}
+    with Server(symbols=symbols, fees={"taker": "2e-3"}) as server, server.exchange({"USDT": "1.5e+3"}) as exchange:
+        assert (exchange.price("TINYUSDT"), exchange.balance("USDT")) == (Decimal("0.001"), 1500)
+        order = exchange.order("TINYUSDT", "BUY", price="9.99e-4", quantity="1e4")
+        assert (order["price"], order["origQty"]) == ("0.00099900", "10000.00000000")
+
+
 def test_deposits_and_withdrawals_change_the_balance(exchange):
     exchange.deposit("BTC", "0.5")
     exchange.withdraw("USDT", 1_000_000)

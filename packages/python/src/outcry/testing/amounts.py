@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 from decimal import Decimal, InvalidOperation
 from typing import Union
 
@@ -10,9 +11,13 @@ Number = Union[Decimal, int, str]
 
 
 def text(number: Number) -> str:
-    """The amount as the API takes it."""
+    """The amount as the API takes it, which is without an exponent."""
     if isinstance(number, (float, bool)):
         raise TypeError(f"{number!r} is not exact: pass it as a string or a Decimal")
+    if isinstance(number, str) and not number.isdigit():
+        # The exchange refuses any other text, and its error names the field.
+        with contextlib.suppress(InvalidOperation):
+            number = Decimal(number)
     return format(number, "f") if isinstance(number, Decimal) else str(number)
 
 
