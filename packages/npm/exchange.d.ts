@@ -15,6 +15,8 @@ export declare class Exchange extends Trader {
     _bots: Bot[];
     /** @type {string[]} */
     _beforeRestarts: string[];
+    /** @type {string[] | undefined} */
+    _activityAtClose: string[] | undefined;
     _onClosed: () => void;
     /**
      * @param {Account} own

@@ -33,6 +33,8 @@ export class Exchange extends Trader {
   _bots = [];
   /** @type {string[]} */
   _beforeRestarts = [];
+  /** @type {string[] | undefined} */
+  _activityAtClose;
   /** @type {{ close(): unknown }[]} */
   #clients = [];
   _onClosed = () => {};
@@ -614,6 +616,11 @@ export class Exchange extends Trader {
     await Promise.all(this._bots.map((bot) => bot.stop()));
   }
 
+  /** The exchange deletes the record of the requests together with the lane. */
+  async #keepActivity() {
+    if (this._lane) this._activityAtClose = await report.ofExchange(this, { withOrders: false });
+  }
+
   /** In a market that is kept, a loan would use up borrowable shares, and its buy-in would trade later. */
   async #repayDebts() {
     if (Object.keys(await this.debts()).length === 0) return;
@@ -630,6 +637,7 @@ export class Exchange extends Trader {
       () => this._stopBots(),
       () => this._removeFaults(),
       ...this.#clients.map((client) => () => client.close()),
+      () => this.#keepActivity(),
       () => this._lane?.close(),
       () => this.#repayDebts(),
       ...[...this.#undo].map(([path, fields]) => () => this.#put(path, fields)),

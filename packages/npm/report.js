@@ -31,7 +31,8 @@ export async function ofExchange(exchange, { withOrders }) {
     const { message } = /** @type {Error} */ (error);
     report = { activity: [`cannot read the report of the exchange: ${message}`], orders: [] };
   }
-  return [...report.activity, ...(withOrders ? await faults(exchange) : []), ...report.orders];
+  const activity = exchange._activityAtClose ?? report.activity;
+  return [...activity, ...(withOrders ? await faults(exchange) : []), ...report.orders];
 }
 
 /** @param {Exchange} exchange */

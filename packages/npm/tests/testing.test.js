@@ -51,6 +51,12 @@ test('an amount may have an exponent', async ({ onTestFinished }) => {
   expect(order).toMatchObject({ price: '0.00099900', origQty: '10000.00000000' });
 });
 
+test('the report keeps the requests after close', async ({ exchange }) => {
+  await exchange.order('LTCUSDT', 'BUY', 90, 1);
+  await exchange.close();
+  expect(await exchange.report()).toContain('requests: 1 order.place');
+});
+
 test('deposits and withdrawals change the balance', async ({ exchange }) => {
   await exchange.deposit('BTC', '0.5');
   await exchange.withdraw('USDT', 1_000_000n);

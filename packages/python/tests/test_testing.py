@@ -54,6 +54,12 @@ def test_an_amount_may_have_an_exponent():
         assert (order["price"], order["origQty"]) == ("0.00099900", "10000.00000000")
 
 
+def test_the_report_keeps_the_requests_after_close(exchange):
+    exchange.order("LTCUSDT", "BUY", price=90, quantity=1)
+    exchange.close()
+    assert "requests: 1 order.place" in exchange.report()
+
+
 def test_deposits_and_withdrawals_change_the_balance(exchange):
     exchange.deposit("BTC", "0.5")
     exchange.withdraw("USDT", 1_000_000)

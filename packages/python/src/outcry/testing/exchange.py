@@ -49,6 +49,7 @@ class Exchange(Trader):
         self._bots: list[Bot] = []
         self._undo: dict[str, dict[str, Any]] = {}
         self._before_restarts: list[str] = []
+        self._activity_at_close: list[str] | None = None
         self._moved_contracts: set[str] = set()
         self._cleanup = contextlib.ExitStack()
         self._is_closed = False
@@ -449,6 +450,10 @@ class Exchange(Trader):
             for bot in reversed(self._bots):
                 stops.callback(bot.stop)
 
+    def _keep_activity(self) -> None:
+        """The exchange deletes the record of the requests together with the lane."""
+        self._activity_at_close = report.of_exchange(self, with_orders=False)
+
     def _repay_debts(self) -> None:
         """In a market that is kept, a loan would use up borrowable shares, and its buy-in would trade later."""
         if not self.debts():
@@ -473,6 +478,7 @@ class Exchange(Trader):
             steps.callback(self._repay_debts)
             if self._lane:
                 steps.callback(self._lane.close)
+                steps.callback(self._keep_activity)
             steps.callback(self._remove_faults)
             steps.callback(self._stop_bots)
 

@@ -32,7 +32,8 @@ def of_exchange(exchange: Exchange, *, with_orders: bool) -> list[str]:
         report = exchange._admin("POST", f"accounts/{escaped(exchange.name)}/report", wanted)
     except _READ_ERRORS as error:
         report = {"activity": [f"cannot read the report of the exchange: {error}"], "orders": []}
-    return [*report["activity"], *(_faults(exchange) if with_orders else []), *report["orders"]]
+    activity = exchange._activity_at_close or report["activity"]
+    return [*activity, *(_faults(exchange) if with_orders else []), *report["orders"]]
 
 
 def source_of(function: Callable[[], object]) -> str:
