@@ -45,6 +45,9 @@ impl Container {
             // The second pattern is a skippable frame, with which pzstd begins.
             [0x28, 0xb5, 0x2f, 0xfd, ..] | [0x50, 0x2a, 0x4d, 0x18, ..] => Container::Zstd,
             [b'P', b'K', 3, 4, ..] | [b'P', b'K', 5, 6, ..] => Container::Zip,
+            [b'\t'..=b'~', 0, b'\t'..=b'~', 0, ..] | [0, b'\t'..=b'~', 0, b'\t'..=b'~', ..] => {
+                Container::Unsupported("text in UTF-16 without a byte order mark: save it as UTF-8")
+            }
             _ => Container::Plain,
         }
     }

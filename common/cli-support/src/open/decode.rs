@@ -1,9 +1,10 @@
 //! Decompression and text decoding, layer by layer.
 
-use std::io::{BufReader, Cursor, Read};
+use std::io::{self, BufReader, Cursor, ErrorKind, Read};
 
 use anyhow::{Context, Result, bail};
-use encoding_rs_io::DecodeReaderBytesBuilder;
+use encoding_rs::{Encoding, UTF_8};
+use encoding_rs_rw::{DecodingReader, MalformedError};
 
 use super::buffer::{BUFFER_LENGTH, Stream};
 use super::compression::{self, Container, Truncated};
@@ -26,9 +27,12 @@ pub(super) fn decoded(
 ) -> Result<Stream> {
     let (head, rest) = split_head(reader)?;
     let form = Container::of(&head);
+    let mark = Encoding::for_bom(&head);
     let content = Cursor::new(head).chain(rest).take(STREAMED_BYTES_MAX);
     let unpacked = match form {
-        Container::Plain => return in_utf8(content),
+        Container::Plain => {
+            return in_utf8(Box::new(BufReader::with_capacity(BUFFER_LENGTH, content)), mark);
+        }
         Container::Unsupported(what) => bail!("{what}"),
         _ if layers == 0 => bail!("packed more than {LAYERS_MAX} times: unpack it first"),
         Container::Gzip => compression::gzip(content),
@@ -42,11 +46,28 @@ pub(super) fn decoded(
 }
 
 /// Decodes a text by its byte order mark, and drops the mark. Content without one passes through unchanged.
-fn in_utf8(content: impl Read + Send + 'static) -> Result<Stream> {
-    let text = DecodeReaderBytesBuilder::new().utf8_passthru(true).strip_bom(true).build(content);
-    // Callers detect a format in the first buffer, and the decoder's first read has only three bytes.
-    let (head, rest) = split_head(Box::new(text))?;
-    Ok(Box::new(BufReader::with_capacity(BUFFER_LENGTH, Cursor::new(head).chain(rest))))
+fn in_utf8(mut content: Stream, mark: Option<(&'static Encoding, usize)>) -> Result<Stream> {
+    let Some((encoding, mark_length)) = mark else { return Ok(content) };
+    content.read_exact(&mut vec![0; mark_length])?;
+    // A reader of UTF-8 names the line of a bad byte itself.
+    if encoding == UTF_8 {
+        return Ok(content);
+    }
+    let text = Utf16(DecodingReader::new(content, encoding.new_decoder_without_bom_handling()));
+    Ok(Box::new(BufReader::with_capacity(BUFFER_LENGTH, text)))
+}
+
+/// Wraps the decoder, and turns its error into a message with a next step.
+struct Utf16(DecodingReader<Stream>);
+
+impl Read for Utf16 {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        const DAMAGED: &str = "the UTF-16 is damaged or cut off: save or copy the file again";
+        self.0.read(buffer).map_err(|error| match MalformedError::wrapped_in(&error) {
+            Some(_) => io::Error::new(ErrorKind::InvalidData, DAMAGED),
+            None => error,
+        })
+    }
 }
 
 /// Reads the leading bytes, and returns them with the rest.

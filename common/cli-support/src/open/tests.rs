@@ -75,6 +75,15 @@ fn what_is_not_read_is_named_with_the_next_step() {
     check(b"\x28\xb5\x2f\xfd\xff and the rest of a header", "the zstd is damaged");
     check(&[&[0; 257][..], b"ustar"].concat(), "a tar archive: unpack it first");
     check(b"\xff\xfe\x00\x00a\x00\x00\x00", "UTF-32: save it as UTF-8");
+    for to_bytes in [u16::to_le_bytes, u16::to_be_bytes] {
+        check(&utf16(TEXT, to_bytes), "UTF-16 without a byte order mark: save it as UTF-8");
+        let whole = utf16(&format!("\u{feff}{}𝄞", TEXT.repeat(30)), to_bytes);
+        for missing in 1..=3 {
+            check(&whole[..whole.len() - missing], "the UTF-16 is damaged or cut off");
+        }
+        let half_a_pair = &whole[..whole.len() - 2];
+        check(&[half_a_pair, &utf16(TEXT, to_bytes)].concat(), "the UTF-16 is damaged or cut off");
+    }
     check(b"a\nb\xe4\n", "line 2 is not UTF-8: save the file as UTF-8");
     check(&[b'x'; 1_001], "larger than 1000 bytes");
     check(&gzip(&[b'x'; 1_000_000]), "larger than 1000 bytes");
