@@ -9,7 +9,7 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
-use anyhow::{Result, anyhow};
+use anyhow::{Context, Result, anyhow};
 use cli_support::open::Variables;
 use node::NodeFile;
 use store::{Disk, Lock, leftovers};
@@ -85,7 +85,7 @@ impl Exchange {
     pub(crate) fn variables(&self) -> Result<Option<Variables>> {
         let file = self.env_file();
         match fs::File::open(&file) {
-            Ok(_) => Variables::read(&file).map(Some),
+            Ok(_) => Variables::read(&file).map(Some).with_context(|| file.display().to_string()),
             Err(error) if error.kind() == ErrorKind::PermissionDenied => Err(anyhow!(
                 "cannot read {}: permission denied. Run the command as the user who started that exchange",
                 self.folder.display()

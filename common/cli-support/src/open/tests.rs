@@ -135,6 +135,20 @@ fn variables_are_read_as_a_shell_would() {
 }
 
 #[test]
+fn a_variable_with_an_unclosed_quote_is_named_without_its_value() {
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("demo.env");
+    for value in ["\"hidden", "it's hidden", "hidden\\"] {
+        std::fs::write(&path, format!("# A='\nB=1 # it's fine\nSECRET={value}\nC=2\n")).unwrap();
+        let error = Variables::read(&path).err().unwrap();
+        assert_eq!(
+            format!("{error:#}"),
+            "line 3: SECRET has an unclosed quote or ends in a backslash: close the value on that line"
+        );
+    }
+}
+
+#[test]
 fn the_home_folder_is_meant_by_a_tilde_alone() {
     let below = std::env::home_dir().unwrap();
     assert_eq!(home(Path::new("~")), below);

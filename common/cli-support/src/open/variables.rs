@@ -18,7 +18,16 @@ impl Variables {
     /// The error does not include the file's name.
     pub fn read(path: &Path) -> Result<Variables> {
         let text = super::text(path, VARIABLES_BYTES_MAX)?;
-        let values = text.lines().filter_map(assignment).collect();
+        let mut values = BTreeMap::new();
+        for (line, number) in text.lines().zip(1..) {
+            let Some((name, value)) = assignment(line) else { continue };
+            let words = shlex::split(value).with_context(|| {
+                format!(
+                    "line {number}: {name} has an unclosed quote or ends in a backslash: close the value on that line"
+                )
+            })?;
+            values.insert(name.to_owned(), words.join(" "));
+        }
         Ok(Variables { file: path.display().to_string(), values })
     }
 
@@ -31,7 +40,7 @@ impl Variables {
     }
 }
 
-fn assignment(line: &str) -> Option<(String, String)> {
+fn assignment(line: &str) -> Option<(&str, &str)> {
     let line = line.trim();
     let line = line.strip_prefix("export ").unwrap_or(line);
     let (name, value) = line.split_once('=')?;
@@ -39,5 +48,5 @@ fn assignment(line: &str) -> Option<(String, String)> {
     if name.starts_with('#') {
         return None;
     }
-    Some((name.to_owned(), shlex::split(value)?.join(" ")))
+    Some((name, value))
 }
