@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use anyhow::{Context, Result, bail, ensure};
+use cli_support::open;
 use user_input::spelling;
 
 use crate::options::Certify;
@@ -155,7 +156,7 @@ fn read(path: &Path) -> Result<Scenario> {
         (1..=64).contains(&name.len()) && name.chars().all(is_allowed),
         "the file's name is the scenario's: use up to 64 letters, digits, dots, dashes and underscores"
     );
-    let scenario = Scenario::parse(name, &std::fs::read_to_string(path)?)?;
+    let scenario = Scenario::parse(name, &open::text(path, FILE_BYTES_MAX)?)?;
     Ok(Scenario { file: Some(path.display().to_string()), ..scenario })
 }
 
@@ -207,6 +208,16 @@ mod tests {
         assert!(selected("--only rate-limits").unwrap_err().contains("did you mean rate-limit?"));
         assert!(selected("--skip earthquake").unwrap_err().contains("--list"));
         assert!(selected("--skip calm").unwrap_err().contains("cannot be skipped"));
+    }
+
+    #[test]
+    fn a_scenario_file_may_be_in_utf_16() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("own.toml");
+        let text = format!("\u{feff}{}", include_str!("../scenarios/slow.toml"));
+        std::fs::write(&path, Vec::from_iter(text.encode_utf16().flat_map(u16::to_le_bytes)))
+            .unwrap();
+        assert_eq!(read(&path).unwrap().name, "own");
     }
 
     #[test]
