@@ -6,7 +6,6 @@
 use std::collections::VecDeque;
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
@@ -15,6 +14,8 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
+
+use crate::worker::AsyncWorker;
 
 /// The bytes that one direction of a link buffers before it stops reading.
 const HELD_BYTES_MAX: usize = 16 << 20;
@@ -60,8 +61,7 @@ pub struct Links {
     search: Search,
     /// `[from][to]`: the proxy address at which `from` reaches `to`.
     proxies: Vec<Vec<SocketAddr>>,
-    thread: Option<JoinHandle<()>>,
-    stop: watch::Sender<bool>,
+    _thread: AsyncWorker,
 }
 
 impl Links {
@@ -70,8 +70,9 @@ impl Links {
         let count = nodes.len();
         let row = || (0..count).map(|_| watch::Sender::new(Rule::Passes)).collect();
         let rules: Rules = Arc::new((0..count).map(|_| row()).collect());
+        let search = Search::default();
         let mut proxies = Vec::new();
-        let mut listeners = Vec::new();
+        let mut tasks = Vec::new();
         for from in 0..count {
             let mut own = Vec::new();
             for (to, &address) in nodes.iter().enumerate() {
@@ -79,27 +80,13 @@ impl Links {
                 listener.set_nonblocking(true)?;
                 own.push(listener.local_addr()?);
                 if from != to {
-                    listeners.push((listener, from, to, address));
+                    let shared = (Arc::clone(&rules), search.clone());
+                    tasks.push(serve(listener, address, shared, (from, to)));
                 }
             }
             proxies.push(own);
         }
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-        let (stop, mut stopped) = watch::channel(false);
-        let search = Search::default();
-        let shared = (Arc::clone(&rules), search.clone());
-        let run = move || {
-            runtime.block_on(async {
-                for (listener, from, to, address) in listeners {
-                    if let Ok(listener) = TcpListener::from_std(listener) {
-                        tokio::spawn(serve(listener, address, shared.clone(), (from, to)));
-                    }
-                }
-                let _ = stopped.wait_for(|&is_stopped| is_stopped).await;
-            });
-        };
-        let thread = std::thread::Builder::new().name("links".to_owned()).spawn(run)?;
-        Ok(Links { rules, search, proxies, thread: Some(thread), stop })
+        Ok(Links { rules, search, proxies, _thread: AsyncWorker::spawn("links", tasks)? })
     }
 
     /// The address under which `from` reaches `to`; both from 1.
@@ -144,21 +131,13 @@ impl Links {
     }
 }
 
-impl Drop for Links {
-    fn drop(&mut self) {
-        self.stop.send_replace(true);
-        if let Some(thread) = self.thread.take() {
-            let _ = thread.join();
-        }
-    }
-}
-
 async fn serve(
-    listener: TcpListener,
+    listener: std::net::TcpListener,
     address: SocketAddr,
     (rules, search): (Rules, Search),
     (from, to): (usize, usize),
 ) {
+    let Ok(listener) = TcpListener::from_std(listener) else { return };
     while let Ok((near, _)) = listener.accept().await {
         let there = rules[from][to].subscribe();
         let back = rules[to][from].subscribe();

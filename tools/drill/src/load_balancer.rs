@@ -4,7 +4,6 @@
 //! traffic is recorded.
 
 use std::net::SocketAddr;
-use std::thread::JoinHandle;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
@@ -13,10 +12,10 @@ use parking_lot::Mutex;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::tcp::{ReadHalf, WriteHalf};
 use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::watch;
 
 use crate::roles::RoleHistory;
 use crate::tap::{Direction, Recorder, Tap};
+use crate::worker::AsyncWorker;
 
 /// The interval between two checks that a node is still up.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
@@ -24,8 +23,7 @@ const BUFFER_BYTES: usize = 16 << 10;
 
 pub(super) struct LoadBalancer {
     pub(super) address: SocketAddr,
-    thread: Option<JoinHandle<()>>,
-    stop: watch::Sender<bool>,
+    _thread: AsyncWorker,
 }
 
 impl LoadBalancer {
@@ -39,38 +37,19 @@ impl LoadBalancer {
         let listener = std::net::TcpListener::bind("127.0.0.1:0").context("no port is free")?;
         listener.set_nonblocking(true)?;
         let address = listener.local_addr()?;
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-        let (stop, mut stopped) = watch::channel(false);
-        let run = move || {
-            runtime.block_on(async {
-                let Ok(listener) = TcpListener::from_std(listener) else { return };
-                tokio::select! {
-                    () = serve(listener, &nodes, roles, recorder) => {}
-                    _ = stopped.wait_for(|&is_stopped| is_stopped) => {}
-                }
-            });
-        };
-        let thread = std::thread::Builder::new().name("load balancer".to_owned()).spawn(run)?;
-        Ok(LoadBalancer { address, thread: Some(thread), stop })
-    }
-}
-
-impl Drop for LoadBalancer {
-    fn drop(&mut self) {
-        self.stop.send_replace(true);
-        if let Some(thread) = self.thread.take() {
-            let _ = thread.join();
-        }
+        let task = serve(listener, nodes, roles, recorder);
+        Ok(LoadBalancer { address, _thread: AsyncWorker::spawn("load balancer", [task])? })
     }
 }
 
 /// All connections go to one node for as long as it is up, and then to the next.
 async fn serve(
-    listener: TcpListener,
-    nodes: &[SocketAddr],
+    listener: std::net::TcpListener,
+    nodes: Vec<SocketAddr>,
     roles: Option<RoleHistory>,
     recorder: Recorder,
 ) {
+    let Ok(listener) = TcpListener::from_std(listener) else { return };
     let is_up = move |node: usize| roles.as_ref().is_none_or(|it| it.is_up(node + 1));
     let mut at = 0;
     while let Ok((near, _)) = listener.accept().await {
