@@ -1,7 +1,5 @@
 //! What a drill has tested, when and where. Every report has it, so that it can be filed.
 
-use std::time::UNIX_EPOCH;
-
 use anyhow::Result;
 use cli_support::escaped::escaped;
 use cli_support::text::count;
@@ -51,7 +49,7 @@ impl Conditions {
         let nodes = nodes.collect::<Result<_>>()?;
         let settings = cluster.managed().map(|own| own.shown_settings());
         Ok(Conditions {
-            date: second_text(UNIX_EPOCH.elapsed().unwrap_or_default().as_secs()) + "Z",
+            date: second_text(sdk::unix_ms() / 1_000) + "Z",
             machine: platform::machine::description(),
             is_external: settings.is_none(),
             nodes,

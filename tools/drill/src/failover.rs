@@ -1,7 +1,7 @@
 //! The failover drill: runs nodes and traders, and injects one fault after another.
 
 use std::thread;
-use std::time::{Duration, UNIX_EPOCH};
+use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use cli_support::Signals;
@@ -179,7 +179,7 @@ impl<'a> FailoverDrill<'a> {
         };
         let symbols = cluster.symbols()?;
         let symbol = symbols.first().context("no symbol")?;
-        let drill = format!("drill{:x}", UNIX_EPOCH.elapsed().unwrap_or_default().as_secs());
+        let drill = format!("drill{:x}", sdk::unix_ms() / 1_000);
         // The checks of the feed and of FIX each have an account of their own.
         let fix_ports = if may_lose_orders {
             Err(NEEDS_EVERY_ORDER.to_owned())
@@ -372,7 +372,7 @@ impl<'a> FailoverDrill<'a> {
     /// Log time never runs backwards, so a clock that has moved it ahead still shows.
     fn log_time_ahead_ms(&self, node: usize) -> Result<u64> {
         let stamp_ms = self.client.log_time_ms(node)?;
-        Ok(stamp_ms.saturating_sub(UNIX_EPOCH.elapsed().unwrap_or_default().as_millis() as u64))
+        Ok(stamp_ms.saturating_sub(sdk::unix_ms()))
     }
 
     /// The time from the fault to the first new response of a node other than `victim`. If the fault's exact

@@ -3,8 +3,7 @@
 
 use std::collections::BTreeMap;
 use std::ops::Range;
-use std::thread;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use anyhow::{Context, Result};
 use cli_support::text::count;
@@ -13,7 +12,7 @@ use protocol::mirror::UpdateMirror;
 use protocol::{Event, InstrumentId, Price, Quantity, Record, Side};
 use sdk::Rest;
 
-use crate::cluster::InterruptCheck;
+use crate::cluster::{InterruptCheck, wait_until};
 use crate::cluster_client::ClusterClient;
 use crate::options::MirrorFlags;
 use crate::verdict::{Check, NO_COMPLETE_LOG, Verdict};
@@ -24,7 +23,6 @@ const SYMBOL: &str = "SOLUSDT";
 const DELAY_STEP: Duration = Duration::from_millis(150);
 /// The time within which the mirror must trade again.
 const TIMEOUT: Duration = Duration::from_secs(60);
-const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// The best levels of each side by which a book is recognized.
 const COMPARED_LEVELS: usize = 20;
 /// No feed is later than this many steps.
@@ -80,7 +78,6 @@ impl MirrorCheck {
         client: &ClusterClient,
         interrupt_check: InterruptCheck<'_>,
     ) -> Result<()> {
-        let began = Instant::now();
         let is_following = |http: &String| {
             let get = |path| {
                 Rest::new(http)
@@ -91,18 +88,12 @@ impl MirrorCheck {
             get("/feed/v1/mirror")[0]["state"] == "following"
                 && get("/feed/v1/status")["sources"][0]["state"] == "synced"
         };
-        while !self.venues.is_empty()
-            && self.failures.is_empty()
-            && !client.http.iter().all(is_following)
-        {
-            interrupt_check()?;
-            if began.elapsed() > TIMEOUT {
-                self.failures.push(format!(
-                    "the mirror did not follow its venue again within {} s",
-                    TIMEOUT.as_secs()
-                ));
-            }
-            thread::sleep(POLL_INTERVAL);
+        let is_needed = !self.venues.is_empty() && self.failures.is_empty();
+        let all_follow = || Ok(client.http.iter().all(is_following));
+        if is_needed && !wait_until(TIMEOUT, interrupt_check, all_follow)? {
+            let seconds = TIMEOUT.as_secs();
+            self.failures
+                .push(format!("the mirror did not follow its venue again within {seconds} s"));
         }
         Ok(())
     }

@@ -7,7 +7,7 @@ mod report;
 use std::io::Write;
 use std::path::Path;
 use std::thread;
-use std::time::{Duration, Instant, UNIX_EPOCH};
+use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
 use cli_support::Signals;
@@ -84,7 +84,7 @@ fn run(
     let nodes = usize::from(args.nodes);
     let client = sites.client().clone();
     let conditions = Conditions::of(&mut *sites)?;
-    let name = format!("drill{:x}", unix_time().as_secs());
+    let name = format!("drill{:x}", sdk::unix_ms() / 1_000);
     let credentials = sites.credentials(traders::count(nodes))?;
     let traders = Traders::start(FailoverOptions {
         nodes: client.ws(),
@@ -143,10 +143,6 @@ fn run(
         evidence.requests.write_to(&scratch.path)?;
     }
     Ok(report)
-}
-
-fn unix_time() -> Duration {
-    UNIX_EPOCH.elapsed().unwrap_or_default()
 }
 
 struct Drill<'a> {
@@ -228,7 +224,7 @@ impl Drill<'_> {
 
     /// The recovery time counts from `began_us` to the first order that the node accepts.
     fn promote(&mut self, node: usize, force: bool, began_us: u64) -> Result<Takeover> {
-        let requested_ms = unix_time().as_millis() as u64;
+        let requested_ms = sdk::unix_ms();
         let response =
             self.client.admin(node, "POST", "standby/promote", &json!({ "force": force }))?;
         let first_us = self.wait_for("an order on the new primary", |drill| {
