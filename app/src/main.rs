@@ -169,27 +169,7 @@ fn run(command: Command) -> Result<u8> {
         Command::Run(Run::Report(args)) => _ = report::run(&args, &signals()?)?,
         Command::Cluster(cluster) => run_cluster(&cluster, out)?,
         Command::Standby(command) => outcry::standby::run(command, out)?,
-        Command::Drill(Drill::Standby(args)) => {
-            status = status_of(drill::standby(
-                &args.drill,
-                args.targets(),
-                &start_drill_site,
-                &signals()?,
-                out,
-            )?)
-        }
-        Command::Drill(Drill::Failover(args)) => {
-            status = status_of(drill::failover(
-                &args.drill,
-                args.targets(),
-                &start_drill_site,
-                &signals()?,
-                out,
-            )?)
-        }
-        Command::Drill(Drill::Bot(args)) => {
-            status = drill::bot(&args, &start_drill_site, &signals()?, out)? as u8;
-        }
+        Command::Drill(drill) => status = run_drill(&drill, out)?,
         Command::Exec(args) => {
             if let Err((code, error)) = outcry::exec::exec(&args, out) {
                 status = fail(code, &error);
@@ -295,6 +275,17 @@ fn run(command: Command) -> Result<u8> {
 /// The exit status of a command that has completed its checks.
 fn status_of(has_passed: bool) -> u8 {
     u8::from(!has_passed)
+}
+
+fn run_drill(drill: &Drill, out: &mut dyn Write) -> Result<u8> {
+    let signals = &signals()?;
+    let start = &start_drill_site;
+    let has_passed = match drill {
+        Drill::Standby(args) => drill::standby(&args.drill, args.targets(), start, signals, out)?,
+        Drill::Failover(args) => drill::failover(&args.drill, args.targets(), start, signals, out)?,
+        Drill::Bot(args) => return Ok(drill::bot(args, start, signals, out)? as u8),
+    };
+    Ok(status_of(has_passed))
 }
 
 fn run_cluster(args: &Cluster, out: &mut dyn Write) -> Result<()> {
