@@ -77,25 +77,36 @@ impl PricePath {
     /// A buyer pays the tick above the exact price, and a seller gets the tick below it. So the book around the trade
     /// never offers a better price than the exact one.
     pub fn trade(&self, time: Stamp) -> SourcePoint {
-        self.trade_with(time, &mut { KnownPoints::NONE })
+        let mut known = KnownPoints::NONE;
+        let before = self.point_before(time, &mut known);
+        self.trade_between(&before, &self.walk.point_with(self.second(time), &mut known), time)
     }
 
     /// The trades of these seconds since 1970.
     pub fn trades(&self, seconds: Range<u64>) -> Vec<SourcePoint> {
         let mut known = KnownPoints::NONE;
-        seconds.map(|second| self.trade_with(Stamp(second * SECOND_NS), &mut known)).collect()
+        let mut previous = None;
+        let trade = |second: u64| {
+            let time = Stamp(second * SECOND_NS);
+            let before = previous.unwrap_or_else(|| self.point_before(time, &mut known));
+            let point = self.walk.point_with(self.second(time), &mut known);
+            previous = Some(point);
+            self.trade_between(&before, &point, time)
+        };
+        seconds.map(trade).collect()
     }
 
-    fn trade_with(&self, time: Stamp, known: &mut KnownPoints) -> SourcePoint {
-        let second = self.second(time);
-        let before = self.walk.point_with(walk_second(&self.model, whole_seconds(time) - 1), known);
-        let point = self.walk.point_with(second, known);
-        let [bought, sold] = self.volumes(&before, &point, 1);
+    fn point_before(&self, time: Stamp, known: &mut KnownPoints) -> Point {
+        self.walk.point_with(walk_second(&self.model, whole_seconds(time) - 1), known)
+    }
+
+    fn trade_between(&self, before: &Point, point: &Point, time: Stamp) -> SourcePoint {
+        let [bought, sold] = self.volumes(before, point, 1);
         let quantity = u64::try_from((bought + sold).0).unwrap_or(u64::MAX);
         let step = self.model.step.0.max(1);
-        let level = self.walk.level(&point);
-        let has_risen = level > self.walk.level(&before);
-        let is_purchase = has_risen == self.walk.taker_follows_move(second);
+        let level = self.walk.level(point);
+        let has_risen = level > self.walk.level(before);
+        let is_purchase = has_risen == self.walk.taker_follows_move(self.second(time));
         SourcePoint {
             stamp: time,
             price: self.rounded(level, if is_purchase { f64::ceil } else { f64::floor }),
