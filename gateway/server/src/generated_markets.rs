@@ -16,7 +16,6 @@ use generator::PricePath;
 use marketdata::{Contract, Instrument};
 use parking_lot::Mutex;
 use protocol::futures::{PriceMode, SetContractPrices, SettleFunding};
-use protocol::price_model::PriceModel;
 use protocol::synthetic::PlayTrades;
 use protocol::{
     Command, Envelope, InstrumentId, InstrumentStatus, MINUTE_NS, Price, SECOND_NS, Stamp,
@@ -133,8 +132,6 @@ pub(crate) fn now(core: &ViewCore) -> Stamp {
 
 /// How far an instrument has been played.
 struct Progress {
-    /// The stored model, and its prices with the current filters.
-    model: PriceModel,
     path: PricePath,
     /// The second for which this gateway has last sent an update, and that of the newest trade.
     sent: u64,
@@ -183,12 +180,14 @@ impl Schedule {
 
     fn take_update(&self, instrument: &Instrument, now: Stamp, core: &ViewCore) -> Option<Update> {
         let second = now.0 / SECOND_NS;
-        let model = instrument.price_model.as_ref()?.model;
+        let model = instrument.current_model()?;
         let traded = instrument.candles.latest().0 / SECOND_NS;
         let mut all = self.progress.lock();
         let mut sent = 0;
-        // An instrument with a new model is always due.
-        if let Some(known) = all.get_mut(&instrument.id).filter(|known| known.model == model) {
+        // An instrument with a new model or new filters is always due.
+        if let Some(known) =
+            all.get_mut(&instrument.id).filter(|known| *known.path.model() == model)
+        {
             known.traded = traded;
             let is_closed = !instrument.definition.status.accepts_orders();
             if is_closed && instrument.contract.is_none() && instrument.depth.has_synthetic_book() {
@@ -201,7 +200,7 @@ impl Schedule {
                 return None;
             }
         }
-        let progress = Progress { model, path: instrument.price_path()?, sent, traded };
+        let progress = Progress { path: instrument.price_path()?, sent, traded };
         let update = Update::of(instrument, &progress, now);
         all.insert(instrument.id, Progress { sent: second, ..progress });
         Some(update)

@@ -421,6 +421,10 @@ impl Candles {
         self.current_second
     }
 
+    pub(crate) fn last_finished_second(&self) -> Option<Bar> {
+        self.ring(Interval::Seconds1).last_bar()
+    }
+
     /// Restores the state other than the rings from a snapshot.
     pub(crate) fn restore(&mut self, latest: Stamp, current_second: Option<Bar>) {
         self.latest = latest;

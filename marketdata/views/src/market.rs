@@ -78,7 +78,7 @@ pub struct Instrument {
     /// `None` for a spot symbol.
     pub contract: Option<Box<Contract>>,
     pub price_model: Option<Box<PriceModelSet>>,
-    /// The models before that one, the oldest first.
+    /// The models before that one, the oldest first. Each has the tick and the step with which it was played.
     pub(crate) earlier_models: VecDeque<PriceModelSet>,
 }
 
@@ -148,7 +148,9 @@ impl Market {
                 traded.each().for_each(|(stamp, trade)| instrument.trade(&trade, stamp));
             }
             Event::SyntheticBookSet(set) => {
-                self.instrument_mut(set.instrument)?.depth.set_synthetic(set);
+                let instrument = self.instrument_mut(set.instrument)?;
+                instrument.depth.set_synthetic(set);
+                instrument.complete_summary();
             }
             Event::Promoted(promoted) => {
                 for instrument in &mut self.instruments {
@@ -405,7 +407,7 @@ impl Market {
         match self.instruments.get_mut(place) {
             Some(instrument) => {
                 self.by_symbol.remove(instrument.definition.symbol.as_str());
-                instrument.definition = defined.definition;
+                instrument.redefine(&defined.definition);
             }
             None => self.add_instrument(defined),
         }
@@ -452,6 +454,18 @@ impl Instrument {
         self.definition.symbol.as_str()
     }
 
+    fn redefine(&mut self, definition: &InstrumentDefinition) {
+        let played = self.played_model_set();
+        self.definition = *definition;
+        if let Some(played) = played.filter(|played| Some(played.model) != self.current_model()) {
+            push_bounded(&mut self.earlier_models, played, EARLIER_MODELS_MAX);
+        }
+    }
+
+    fn played_model_set(&self) -> Option<PriceModelSet> {
+        Some(PriceModelSet { model: self.current_model()?, ..*self.price_model.as_deref()? })
+    }
+
     fn set_contract_past(&mut self, past: ContractPast) {
         if let Some((contract, traded)) = self.contract.as_mut().zip(self.candles.earlier.as_ref())
         {
@@ -476,6 +490,8 @@ impl Instrument {
     /// Call it before a model is set or removed.
     fn end_prices_before(&mut self, set: &PriceModelSet, now: Stamp) {
         self.note_pause(now);
+        // It becomes an earlier model, which later filters must not change.
+        self.price_model = self.played_model_set().map(Box::new);
         // The new history replaces the candles of a market that was mirrored.
         if self.price_model.is_none() && !set.history.is_none() {
             self.candles.clear(set.history.time);
@@ -547,19 +563,19 @@ impl Instrument {
         self.price_model.is_some()
     }
 
-    /// The generated prices from now on, which follow the current filters.
+    /// The generated prices from now on.
     pub fn price_path(&self) -> Option<PricePath> {
-        Some(self.path_of(self.price_model.as_ref()?.model))
+        Some(PricePath::new(self.current_model()?, &self.definition))
     }
 
-    pub(crate) fn path_of(&self, model: PriceModel) -> PricePath {
+    /// The price model with the tick and the step of the current filters.
+    pub fn current_model(&self) -> Option<PriceModel> {
         let filters = &self.definition.filters;
-        let model = PriceModel {
+        Some(PriceModel {
             tick: filters.price.tick.max(Price(1)),
             step: filters.lot_size.step.max(Quantity(1)),
-            ..model
-        };
-        PricePath::new(model, &self.definition)
+            ..self.price_model.as_ref()?.model
+        })
     }
 
     /// Whether it has a generated book that trades, and that is of an earlier second.

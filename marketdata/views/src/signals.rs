@@ -6,7 +6,6 @@ use std::str::FromStr;
 
 use protocol::feed::{FEED_SCALE_MAX, FeedLevel};
 use protocol::number::SCALE;
-use protocol::synthetic::SyntheticBook;
 use protocol::{Price, Side};
 
 use crate::depth::Depth;
@@ -126,12 +125,6 @@ pub trait LevelBook {
 impl LevelBook for Depth {
     fn price_levels(&self, side: Side) -> impl Iterator<Item = (u64, u128)> {
         self.levels(side).map(|it| (it.price.0, it.quantity.0.unsigned_abs()))
-    }
-}
-
-impl LevelBook for SyntheticBook {
-    fn price_levels(&self, side: Side) -> impl Iterator<Item = (u64, u128)> {
-        self.levels(side).map(|(price, quantity)| (price.0, quantity.0.into()))
     }
 }
 

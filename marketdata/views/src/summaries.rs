@@ -1,10 +1,11 @@
-//! A generated symbol that nobody uses gets up to a minute of prices at once, as a summary of four trades. The candles
-//! and the books of the single seconds are generated when they are read.
+//! A generated symbol that nobody uses gets up to a minute of prices at once, as a summary of four trades. Its bar gets
+//! the totals of the single seconds. Their candles and books are generated when they are read.
 
 use std::collections::BTreeMap;
-use std::ops::Range;
+use std::ops::{Range, RangeInclusive};
 
 use generator::PricePath;
+use protocol::price_model::PriceModel;
 use protocol::synthetic::{SourcePoint, SyntheticBook};
 use protocol::{MINUTE_NS, SECOND_NS, Side, Stamp, TradeId, notional};
 
@@ -13,10 +14,13 @@ use crate::interval::Interval;
 use crate::market::Instrument;
 use crate::trades::TradeRow;
 
-/// One second of a summary.
-pub(crate) struct SummarizedSecond {
-    bar: Bar,
-    pub(crate) book: SyntheticBook,
+const SUMMARY_TRADES: RangeInclusive<u64> = 2..=4;
+
+/// The seconds that a summary stands for, each with its trade and its bar.
+pub(crate) struct Summary {
+    path: PricePath,
+    trades: Vec<SourcePoint>,
+    bars: Vec<Bar>,
 }
 
 impl Instrument {
@@ -31,25 +35,39 @@ impl Instrument {
         offset_minutes: i32,
     ) -> impl Iterator<Item = Candle> + Send + use<> {
         let selection = self.candles.select(interval, span, limit, now, offset_minutes);
-        let mut summarized = BTreeMap::new();
+        let mut restored = BTreeMap::<Stamp, Bar>::new();
         if interval == Interval::Seconds1
             && let Some((open, end)) = selection.periods(0).span()
         {
-            summarized = self.summarized_seconds(open..end);
+            let bars = self.summaries(open..end).into_iter().flat_map(|summary| summary.bars);
+            restored.extend(bars.map(|bar| (bar.open_stamp, bar)));
         }
         self.candles.detach(selection, &self.candles.pauses).map(move |candle| {
-            let Some(second) = summarized.get(&(candle.open_stamp.0 / SECOND_NS)) else {
-                return candle;
-            };
-            second.bar.candle(candle.open_stamp, Stamp(candle.close_stamp.0 + 1))
+            let Some(bar) = restored.get(&candle.open_stamp) else { return candle };
+            bar.candle(candle.open_stamp, Stamp(candle.close_stamp.0 + 1))
         })
     }
 
-    /// The seconds of the summaries that may reach into this time, by their number since 1970.
-    pub(crate) fn summarized_seconds(&self, time: Range<Stamp>) -> BTreeMap<u64, SummarizedSecond> {
-        let mut seconds = BTreeMap::new();
+    /// If the newest trades are a summary, gives their bar the totals of its seconds, so that the candles of all
+    /// intervals agree. Call it when a synthetic book is set, which ends each summary.
+    pub(crate) fn complete_summary(&mut self) {
+        let Some(bar) = self.candles.current_second() else { return };
+        if !SUMMARY_TRADES.contains(&bar.trades) {
+            return;
+        }
+        let before = self.candles.last_finished_second();
+        let played = before.map_or(0, |before| before.open_stamp.0 / SECOND_NS);
+        let summary = self.possible_summaries(played, &bar).next();
+        if let Some(summary) = summary {
+            self.candles.restore(self.candles.latest(), Some(summary.with_totals(&bar)));
+        }
+    }
+
+    /// The summaries that may reach into this time. Their seconds add up to the stored bars.
+    pub(crate) fn summaries(&self, time: Range<Stamp>) -> Vec<Summary> {
+        let mut summaries = Vec::new();
         if !self.has_generated_prices() {
-            return seconds;
+            return summaries;
         }
         // A summary lies within one minute.
         let from = Stamp(time.start.minute() * MINUTE_NS);
@@ -57,45 +75,43 @@ impl Instrument {
         let bars = self.candles.bars_from(Interval::Seconds1, from);
         let mut played = 0;
         for bar in bars.take_while(|bar| bar.open_stamp < until) {
-            let second = bar.open_stamp.0 / SECOND_NS;
-            if second > played + 1 {
-                let restored =
-                    self.paths_in(second).find_map(|path| self.restore(&path, played, &bar));
-                seconds.extend(restored.into_iter().flatten());
-            }
-            played = second;
+            let mut possible = self.possible_summaries(played, &bar);
+            summaries.extend(possible.find(|summary| summary.with_totals(&bar) == bar));
+            played = bar.open_stamp.0 / SECOND_NS;
         }
-        seconds
+        summaries
     }
 
-    /// The paths of the models that were in force during this second.
-    fn paths_in(&self, second: u64) -> impl Iterator<Item = PricePath> {
-        let sets = self.earlier_models.iter().chain(self.price_model.as_deref());
-        let mut replaced = u64::MAX;
-        sets.rev().filter_map(move |set| {
-            let began = set.model.time.0 / SECOND_NS;
-            let ended = std::mem::replace(&mut replaced, began);
-            (began..=ended).contains(&second).then(|| self.path_of(set.model))
-        })
+    /// `played` is the second of the bar before this one.
+    fn possible_summaries(&self, played: u64, bar: &Bar) -> impl Iterator<Item = Summary> {
+        let second = bar.open_stamp.0 / SECOND_NS;
+        let models = if second > played + 1 { self.models_in(second) } else { Vec::new() };
+        let paths = models.into_iter().map(|model| PricePath::new(model, &self.definition));
+        paths.filter_map(move |path| self.restore(path, played, bar))
     }
 
-    /// `played` is the second of the bar before this one. Returns `None` unless the bar begins with exactly the summary
-    /// of this path, which a daily limit or a new filter can prevent.
-    fn restore(
-        &self,
-        path: &PricePath,
-        played: u64,
-        bar: &Bar,
-    ) -> Option<BTreeMap<u64, SummarizedSecond>> {
-        let missed = path.missed_seconds(played, bar.open_stamp.0 / SECOND_NS);
-        let trades = path.trades(missed.clone());
-        let mut rows = self.trades.from_id(bar.first_trade, bar.trades as usize).peekable();
+    /// The models that may have been in force during this second, the newest first. Those that differ only in their
+    /// filters have the same time.
+    fn models_in(&self, second: u64) -> Vec<PriceModel> {
+        let began = |model: &PriceModel| model.time.0 / SECOND_NS;
+        let earlier = self.earlier_models.iter().map(|set| set.model);
+        let all = earlier.chain(self.current_model()).rev();
+        let first = all.clone().find(|model| began(model) < second);
+        let oldest = first.map_or(Stamp(0), |model| model.time);
+        all.filter(|model| model.time >= oldest && began(model) <= second).collect()
+    }
+
+    /// Returns `None` unless the bar begins with exactly the summary of this path, which a daily limit can prevent.
+    fn restore(&self, path: PricePath, played: u64, bar: &Bar) -> Option<Summary> {
+        let trades = path.trades(path.missed_seconds(played, bar.open_stamp.0 / SECOND_NS));
+        let rows = self.trades.from_id(bar.first_trade, usize::MAX);
+        let mut rows = rows.take_while(|row| row.id <= bar.last_trade).peekable();
         let first = *rows.peek().filter(|row| row.id == bar.first_trade && trades.len() > 1)?;
         for point in path.summary(&trades) {
             rows.next().filter(|row| row.price == point.price && row.quantity == point.quantity)?;
         }
-        let second_of = |trade: &SourcePoint| SummarizedSecond {
-            bar: Bar::of(&TradeRow {
+        let bar_of = |trade: &SourcePoint| {
+            Bar::of(&TradeRow {
                 id: TradeId::NONE,
                 price: trade.price,
                 quantity: trade.quantity,
@@ -103,19 +119,31 @@ impl Instrument {
                 stamp: trade.stamp,
                 buyer_is_maker: trade.taker == Side::Sell,
                 ..first
-            }),
-            book: book_around(path, trade),
+            })
         };
-        let mut seconds = BTreeMap::from_iter(missed.zip(trades.iter().map(second_of)));
+        let mut bars = Vec::from_iter(trades.iter().map(bar_of));
         // Orders may have traded after the summary, in its last second.
-        let last = seconds.last_entry()?.into_mut();
-        rows.for_each(|row| last.bar.merge(&Bar::of(&row)));
-        Some(seconds)
+        let last = bars.last_mut()?;
+        rows.for_each(|row| last.merge(&Bar::of(&row)));
+        Some(Summary { path, trades, bars })
     }
 }
 
-fn book_around(path: &PricePath, trade: &SourcePoint) -> SyntheticBook {
-    let model = path.model();
-    let shape = path.book_shape(trade.stamp.0 / SECOND_NS, trade.price);
-    shape.around((trade.price, trade.taker), model.tick.0, model.step.0).with_varied_sizes()
+impl Summary {
+    /// Each with the number of its second since 1970.
+    pub(crate) fn books(&self) -> impl Iterator<Item = (u64, SyntheticBook)> {
+        let PriceModel { tick, step, .. } = *self.path.model();
+        self.trades.iter().map(move |trade| {
+            let second = trade.stamp.0 / SECOND_NS;
+            let shape = self.path.book_shape(second, trade.price);
+            (second, shape.around((trade.price, trade.taker), tick.0, step.0).with_varied_sizes())
+        })
+    }
+
+    /// Returns the bar of the summary's trades with the totals of its seconds.
+    fn with_totals(&self, traded: &Bar) -> Bar {
+        let Bar { open_stamp, first_trade, last_trade, .. } = *traded;
+        let total = Bar::merged(self.bars.iter().copied()).unwrap_or(*traded);
+        Bar { open_stamp, first_trade, last_trade, ..total }
+    }
 }

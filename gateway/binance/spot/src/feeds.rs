@@ -254,7 +254,9 @@ fn history(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
     // Whoever asks for a pair of a feed without naming our venue wants the feed's books.
     let wants_own = books.is_empty() || call.params.has("venue");
     if let Some(own) = source_filter.own(views).filter(|own| own.is_stock() || wants_own) {
-        let samples = history.of_own(own).map_err(|why| ApiError::new(-1121, why))?;
+        let now = views.stamp.max(views.latest_trade);
+        let samples = history.of_own(own, now, call.shared.options.plays_generated_markets);
+        let samples = samples.map_err(|why| ApiError::new(-1121, why))?;
         let row = BookRow::own(own, &depths, None, views.stamp);
         books.insert(0, (row, Cow::Owned(samples)));
     }

@@ -309,7 +309,6 @@ impl ViewCore {
         }
         history_files::begin_round();
         self.responses.advance(self.position);
-        self.views.venues.history.sample_own(&self.views.market, now);
         self.retry_candle_queries();
         self.log_wrong_order_books();
         if self.market_data_publishers.each().any(|mut publisher| publisher.uses_order_books()) {

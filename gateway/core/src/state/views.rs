@@ -161,7 +161,8 @@ impl Views {
             Event::BalanceChanged(_) if command.sequence > self.accounts_loaded_to => {
                 self.accounts.apply(event, stamp);
             }
-            Event::BookChanged(_) if command.sequence > self.market_loaded_to => {
+            Event::BookChanged(change) if command.sequence > self.market_loaded_to => {
+                self.keep_book(change.instrument, stamp);
                 self.market.apply(event, stamp);
             }
             Event::OrderAccepted(_) | Event::OrderFilled(_) => self.apply_to_orders(event, command),
@@ -200,6 +201,9 @@ impl Views {
                 self.verifiers.remove(&it.key);
                 self.keys_changed = command.sequence;
             }
+            Event::SyntheticBookSet(set) if command.sequence > self.market_loaded_to => {
+                self.keep_book(set.instrument, command.stamp);
+            }
             // Views that begin at a snapshot begin with this event.
             Event::RulesSet(_) => self.keys_changed = command.sequence,
             _ => {}
@@ -216,6 +220,15 @@ impl Views {
         self.settle();
         self.sequence = began.sequence;
         self.stamp = began.stamp;
+        if began.sequence > self.market_loaded_to {
+            self.venues.history.command_began(began.stamp);
+        }
+    }
+
+    /// Keeps a book that is about to change for the history of its imbalance.
+    #[inline]
+    fn keep_book(&mut self, instrument: InstrumentId, stamp: Stamp) {
+        self.venues.history.before_change(&self.market, instrument, stamp.max(self.latest_trade));
     }
 
     /// Evicts old entries. Called when a command is complete and its response is built.

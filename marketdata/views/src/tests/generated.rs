@@ -12,6 +12,7 @@ struct Played {
     market: Market,
     events: Vec<(Event, Stamp)>,
     history: PriceModel,
+    signals: SignalHistory,
     second: u64,
     played: u64,
     trades: u64,
@@ -35,6 +36,7 @@ impl Played {
             market: market(History::default()),
             events: Vec::new(),
             history: history.in_series(1),
+            signals: SignalHistory::default(),
             second: START / SECOND_NS,
             played: 0,
             trades: 0,
@@ -50,6 +52,10 @@ impl Played {
 
     fn apply(&mut self, event: impl Into<Event>) {
         let event = event.into();
+        self.signals.command_began(self.now());
+        if matches!(event, Event::SyntheticBookSet(_) | Event::BookChanged(_)) {
+            self.signals.before_change(&self.market, ONE, self.now());
+        }
         self.market.apply(&event, self.now());
         self.events.push((event, self.now()));
     }
@@ -86,7 +92,8 @@ impl Played {
             self.trade(point.price, point.quantity, point.taker);
         }
         let SourcePoint { price, taker, .. } = points[points.len() - 1];
-        let book = path.book_shape(self.second, price).around((price, taker), 1, 1);
+        let tick = path.model().tick.0;
+        let book = path.book_shape(self.second, price).around((price, taker), tick, 1);
         let update = UpdateId(self.trades);
         self.apply(SyntheticBookSet { instrument: ONE, update, book: book.with_varied_sizes() });
         self.played = self.second;
@@ -99,6 +106,24 @@ impl Played {
         entries[0] = entry(from_hour, InstrumentStatus::Trading);
         entries[1] = entry(23, InstrumentStatus::Closed);
         self.apply(CalendarSet { instrument: ONE, entries });
+    }
+
+    fn set_tick(&mut self, tick: Price) {
+        let Instrument { base, quote, mut definition, .. } = *views(&self.market);
+        definition.filters.price.tick = tick;
+        self.apply(InstrumentDefined { instrument: ONE, base, quote, definition });
+    }
+
+    /// Plays the last second of each minute, as for a symbol that nobody reads.
+    fn idle_for_minutes(&mut self, minutes: u64) {
+        for _ in 0..minutes {
+            self.second = (self.second + 1) / 60 * 60 + 59;
+            self.play();
+        }
+    }
+
+    fn samples(&self) -> Vec<SignalSample> {
+        self.signals.of_own(views(&self.market), self.now(), true).unwrap().into()
     }
 
     fn restart(&mut self) {
@@ -153,7 +178,6 @@ fn each_candle_and_ticker_equals_a_fresh_calculation() {
 fn an_unread_symbol_has_the_same_seconds_as_one_that_is_read() {
     let mut random = Random::new(test_support::seed());
     let mut markets = [Played::new(7), Played::new(7)];
-    let mut histories = [SignalHistory::default(), SignalHistory::default()];
     let last = markets[0].second + 280;
     for second in markets[0].second + 1..=last {
         let change = random.below(80);
@@ -170,23 +194,124 @@ fn an_unread_symbol_has_the_same_seconds_as_one_that_is_read() {
                 _ => {}
             }
         }
-        // A sample is of any moment of its second, so one of a move may show either book.
-        for (history, played) in histories.iter_mut().zip(&markets).filter(|_| change != 1) {
-            history.sample_own(&played.market, played.now());
-        }
     }
     let [read, unread] = &markets;
     assert!(unread.trades * 3 < read.trades);
     let seconds = |played: &Played, limit| {
-        let candles = candles(&played.market, Interval::Seconds1, limit, played.now());
-        let no_id = TradeId::NONE;
-        let without_ids = |candle| Candle { first_trade: no_id, last_trade: no_id, ..candle };
-        Vec::from_iter(candles.into_iter().map(without_ids))
+        without_ids(candles(&played.market, Interval::Seconds1, limit, played.now()))
     };
     for limit in [1, 7, 100, 280] {
         assert_eq!(seconds(unread, limit), seconds(read, limit));
     }
-    let samples = |index: usize| histories[index].of_own(views(&markets[index].market)).unwrap();
-    assert!(samples(0).len() > 250);
-    assert_eq!(samples(1), samples(0));
+    assert_eq!(read.samples().len(), 281);
+    assert_eq!(unread.samples(), read.samples());
+    let minutes =
+        |played: &Played| without_ids(candles(&played.market, Interval::Minutes1, 5, played.now()));
+    assert_eq!(minutes(unread), minutes(read));
+}
+
+fn without_ids(candles: Vec<Candle>) -> Vec<Candle> {
+    let no_id = TradeId::NONE;
+    let without_ids = |candle| Candle { first_trade: no_id, last_trade: no_id, ..candle };
+    candles.into_iter().map(without_ids).collect()
+}
+
+#[test]
+fn the_seconds_of_an_unread_symbol_add_up_to_its_minute() {
+    let mut played = Played::new(7);
+    played.idle_for_minutes(2);
+    played.trade(Price(100 * SCALE), Quantity(SCALE), Side::Buy);
+    let totals = |interval, limit| {
+        let candles = candles(&played.market, interval, limit, played.now());
+        let sum = |part: fn(&Candle) -> i128| candles.iter().map(part).sum::<i128>();
+        [
+            sum(|candle| candle.trades.into()),
+            sum(|candle| candle.volume.0),
+            sum(|candle| candle.quote.0),
+            sum(|candle| candle.taker_buy_volume.0),
+            sum(|candle| candle.taker_buy_quote.0),
+        ]
+    };
+    assert_eq!(totals(Interval::Seconds1, 60)[0], 61);
+    assert_eq!(totals(Interval::Minutes1, 1), totals(Interval::Seconds1, 60));
+}
+
+#[test]
+fn a_new_tick_size_leaves_the_past_seconds_as_they_were() {
+    let mut played = Played::new(7);
+    let minute_until = |played: &Played, end: Stamp| {
+        let instrument = views(&played.market);
+        Vec::from_iter(instrument.detached_candles(
+            Interval::Seconds1,
+            (None, Some(end)),
+            59,
+            end,
+            0,
+        ))
+    };
+    let mut minutes = Vec::new();
+    for tick in [1_000, 100_000, 10] {
+        played.idle_for_minutes(1);
+        let end = Stamp(played.now().0 - SECOND_NS);
+        minutes.push((end, minute_until(&played, end)));
+        played.set_tick(Price(tick));
+        played.restart();
+        if tick == 100_000 {
+            played.move_to(Price(120 * SCALE));
+        }
+    }
+    for (end, seconds) in minutes {
+        assert!(seconds.iter().all(|candle| candle.trades > 0));
+        assert_eq!(minute_until(&played, end), seconds);
+    }
+}
+
+#[test]
+fn a_second_whose_prices_were_not_played_has_no_sample() {
+    let mut played = Played::new(7);
+    played.idle_for_minutes(1);
+    let last_played = played.second;
+    played.second += 30;
+    let samples = played.samples();
+    assert_eq!(samples.len(), 60);
+    assert_eq!(samples[59].time.0 / SECOND_NS, last_played);
+}
+
+#[test]
+fn a_sample_has_the_book_at_the_end_of_its_second() {
+    let mut market = market(History::default());
+    let mut history = SignalHistory::default();
+    history.command_began(Stamp(START));
+    let at = |ms: u64| Stamp(START + ms * MILLISECOND_NS);
+    let changes = [
+        (0, Side::Buy, 90),
+        (10, Side::Sell, 110),
+        (1_000, Side::Buy, 92),
+        (1_999, Side::Buy, 94),
+        (4_500, Side::Buy, 96),
+    ];
+    for (ms, side, price) in changes {
+        let change = BookChanged {
+            instrument: ONE,
+            update: UpdateId(ms),
+            side,
+            price: Price(price * SCALE),
+            quantity: LevelQuantity::new(Amount(1)),
+            orders: 1,
+        };
+        history.before_change(&market, ONE, at(ms));
+        market.apply(&change.into(), at(ms));
+    }
+    let samples = |now_ms| {
+        let samples = history.of_own(views(&market), at(now_ms), true).unwrap();
+        Vec::from_iter(samples.iter().map(|sample| {
+            ((sample.time.0 - START) / MILLISECOND_NS, sample.middle.unwrap() / 10_u128.pow(12))
+        }))
+    };
+    assert_eq!(
+        samples(4_600),
+        [(999, 100), (1_999, 102), (2_999, 102), (3_999, 102), (4_600, 103)]
+    );
+    assert_eq!(samples(302_000).len(), 300);
+    assert_eq!(samples(302_000)[..2], [(3_999, 102), (4_999, 103)]);
 }

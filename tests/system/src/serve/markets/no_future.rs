@@ -128,8 +128,6 @@ fn shown_before_the_fork(server: &Server) -> Vec<(String, Value)> {
             [&format!("/api/v3/klines?symbol=BTCUSDT&interval=1m&endTime={}", START + 99 * MINUTE)];
         check_open_candle(candles, &all["/api/v3/trades?symbol=BTCUSDT"]);
         all.iter_mut().for_each(|(target, response)| check_times(response, now, target));
-        let histories = all.iter_mut().filter(|it| it.0.starts_with("/feed/v1/history"));
-        histories.for_each(|(_, books)| check_samples(books));
         shown.extend(all);
         socket.send(json!({"id": 999, "method": "LIST_SUBSCRIPTIONS"}).to_string());
         for mut message in std::iter::repeat_with(|| socket.next()).take_while(|it| it["id"] != 999)
@@ -144,18 +142,6 @@ fn shown_before_the_fork(server: &Server) -> Vec<(String, Value)> {
         }
     }
     shown
-}
-
-/// Fails if a sample has a price from after the fork. Then removes the samples, because real time decides at which
-/// moments they are taken.
-fn check_samples(books: &mut Value) {
-    for book in books.as_array_mut().into_iter().flatten() {
-        let samples = book["samples"].take();
-        for mid in rows(&samples).iter().filter_map(|sample| sample["mid"].as_str()) {
-            let (whole, _) = mid.split_once('.').unwrap();
-            assert!(whole.parse::<u64>().unwrap() < 1_050, "{samples}");
-        }
-    }
 }
 
 /// The open candle must consist of the trades so far.
