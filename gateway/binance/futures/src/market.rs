@@ -2,7 +2,7 @@
 
 use binance_api::endpoint::Call;
 use binance_api::history_query::HistoryResponse;
-use binance_api::market_data;
+use binance_api::market_data::{self, PriceClock};
 use binance_api::params::Params;
 use gateway_core::error::ApiError;
 use gateway_core::json::Json;
@@ -117,7 +117,8 @@ fn pair<'a>(views: &'a Views, call: &Call<'_>) -> Result<&'a Instrument, ApiErro
 
 fn price_candles(call: &Call<'_>, instrument: &Instrument, series: PriceSeries) -> HistoryResult {
     let CandleRequest { interval, start, end, limit } = CandleRequest::read(call.params)?;
-    let candles = instrument.price_candles(series, interval, (start, end), limit, call.now);
+    let now = PriceClock::of(call).time(instrument);
+    let candles = instrument.price_candles(series, interval, (start, end), limit, now);
     // The premium is the ratio less 1.
     let offset = if series == PriceSeries::Ratio { SCALE.into() } else { 0 };
     Ok(market_data::candles_in_slices(call.unit, candles.into_iter().flatten(), Amount(offset)))
@@ -153,14 +154,14 @@ fn one_or_all(
 }
 
 pub(crate) fn premium_index(views: &Views, call: &Call<'_>) -> QueryResult {
-    one_or_all(views, call, &|json, (_, contract)| {
+    one_or_all(views, call, &|json, (instrument, contract)| {
         json.decimal_field("markPrice", contract.mark);
         json.decimal_field("indexPrice", contract.index);
         json.decimal_field("estimatedSettlePrice", contract.index);
         json.rate_field("lastFundingRate", contract.funding_rate);
         json.rate_field("interestRate", contract.definition.funding_rate);
         json.time_field("nextFundingTime", contract.next_funding);
-        json.time_field("time", call.now);
+        json.time_field("time", PriceClock::of(call).time(instrument));
     })
 }
 
@@ -185,7 +186,7 @@ pub(crate) fn funding_rates(views: &Views, call: &Call<'_>) -> QueryResult {
 
 pub(crate) fn day_ticker(views: &Views, call: &Call<'_>) -> QueryResult {
     one_or_all(views, call, &|json, (instrument, _)| {
-        let rolling = instrument.rolling(DAY_NS, call.now);
+        let rolling = instrument.rolling(DAY_NS, PriceClock::of(call).time(instrument));
         let open_stamp = Stamp(rolling.close_stamp.0.saturating_sub(DAY_NS));
         let ticker = Ticker { open_stamp, ..rolling };
         market_data::change(json, &ticker);

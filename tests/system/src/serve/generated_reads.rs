@@ -16,7 +16,7 @@ fn server_second(http: &mut Http) -> u64 {
 }
 
 /// Returns when the next second but one has begun.
-fn leave_unread(http: &mut Http) {
+pub(super) fn leave_unread(http: &mut Http) {
     let began = server_second(http);
     until("two seconds", || server_second(http) > began + 1);
 }

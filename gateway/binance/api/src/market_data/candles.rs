@@ -8,6 +8,7 @@ use gateway_core::state::Views;
 use marketdata::{Candle, Instrument, Interval};
 use protocol::{Amount, Stamp};
 
+use super::fields::PriceClock;
 use crate::endpoint::Call;
 use crate::history_query::{HistoryResponse, point_after};
 
@@ -23,7 +24,9 @@ pub fn candles_of(
     if instrument.is_delisted {
         return Ok(HistoryResponse::Complete(candle_rows(call.unit, &[], Amount::ZERO)));
     }
-    let (candles, unit, now) = (&instrument.candles, call.unit, call.now);
+    let candles = &instrument.candles;
+    let unit = call.unit;
+    let now = PriceClock::of(call).time(instrument);
     // A bot loads its candles once, and would keep a short history.
     if let Some(missing) = views.missing_candles.get(instrument.symbol())
         && let Some((source, from)) = candles.needed(interval, span, limit, now, offset)

@@ -1,20 +1,37 @@
 //! Fields of books, tickers and rate limits.
 
 use gateway_core::json::Json;
-use gateway_core::options::Time;
 use gateway_core::state::Views;
 use marketdata::{Instrument, Level, Ticker};
 use protocol::{Amount, Price, Side, Stamp};
 
 use crate::endpoint::Call;
 
-/// The time of an instrument's book and last price. A node that cannot play generated prices, such as a standby, may
-/// have old ones.
-pub fn price_time(views: &Views, call: &Call<'_>, instrument: &Instrument) -> Stamp {
-    if call.shared.options.time == Time::Machine && instrument.lacks_prices_at(views.stamp) {
-        return instrument.candles.latest();
+/// The time up to which a query knows the prices of instruments. A node that cannot play generated prices, such as a
+/// standby, may have old ones.
+#[derive(Debug, Clone, Copy)]
+pub struct PriceClock {
+    now: Stamp,
+    plays_generated_markets: bool,
+}
+
+impl PriceClock {
+    pub fn of(call: &Call<'_>) -> PriceClock {
+        let plays_generated_markets = call.shared.options.plays_generated_markets;
+        PriceClock { now: call.now, plays_generated_markets }
     }
-    views.stamp
+
+    pub fn time(self, instrument: &Instrument) -> Stamp {
+        if self.plays_generated_markets && instrument.lacks_prices_at(self.now) {
+            return instrument.candles.latest();
+        }
+        self.now
+    }
+}
+
+/// The log time of an instrument's book and last price.
+pub fn price_time(views: &Views, call: &Call<'_>, instrument: &Instrument) -> Stamp {
+    PriceClock { now: views.stamp, ..PriceClock::of(call) }.time(instrument)
 }
 
 /// Copies the best bid and ask, and returns the function that writes them. An empty side is all zeros.

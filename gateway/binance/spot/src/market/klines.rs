@@ -7,7 +7,7 @@ use gateway_core::state::Views;
 use super::read;
 use binance_api::endpoint::Call;
 use binance_api::history_query::HistoryResponse;
-use binance_api::market_data::{self, candles_of, interval};
+use binance_api::market_data::{self, PriceClock, candles_of, interval};
 
 const LIMIT_DEFAULT: usize = 500;
 const LIMIT_MAX: usize = 1_000;
@@ -28,7 +28,8 @@ pub(super) fn candles(views: &Views, call: &Call<'_>) -> Result<HistoryResponse,
 
 /// `avgPrice`.
 pub(super) fn average(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
-    let average = read::instrument(&views.market, call.params)?.average_price(call.now);
+    let instrument = read::instrument(&views.market, call.params)?;
+    let average = instrument.average_price(PriceClock::of(call).time(instrument));
     Ok(Json::of(call.unit, |json| {
         json.number_field("mins", average.minutes);
         json.decimal_field("price", average.price);

@@ -10,6 +10,7 @@ use protocol::command::TradingRules;
 
 use super::read::{self, SymbolSelection};
 use binance_api::endpoint::Call;
+use binance_api::market_data::PriceClock;
 use binance_api::params::Params;
 use binance_api::rows;
 
@@ -89,13 +90,14 @@ fn with_reference_price<'m>(
 /// `referencePrice`.
 pub(super) fn reference_price(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
     let instrument = with_reference_price(&views.market, call)?;
+    let time = PriceClock::of(call).time(instrument);
     Ok(Json::of(call.unit, |json| {
         json.text_field("symbol", instrument.symbol());
-        match instrument.reference_price(call.now) {
+        match instrument.reference_price(time) {
             Some(price) => json.decimal_field("referencePrice", price),
             None => json.null_field("referencePrice"),
         }
-        json.time_field("timestamp", call.now);
+        json.time_field("timestamp", time);
     }))
 }
 

@@ -9,7 +9,7 @@ use protocol::{DAY_NS, HOUR_NS, MINUTE_NS, Price, Stamp};
 
 use super::read::{self, SymbolSelection};
 use binance_api::endpoint::Call;
-use binance_api::market_data::{best, change, prices, volumes};
+use binance_api::market_data::{PriceClock, best, change, prices, volumes};
 use binance_api::params::Params;
 
 /// The maximum number of symbols in one request for windows or trading days.
@@ -53,11 +53,12 @@ pub(super) fn price_weight(params: &Params<'_>) -> u32 {
 
 /// `ticker/24hr`.
 pub(super) fn day(views: &Views, call: &Call<'_>) -> Result<List, ApiError> {
-    let (extent, now) = (Extent::of(call.params)?, call.now);
+    let extent = Extent::of(call.params)?;
+    let clock = PriceClock::of(call);
     let selection = SymbolSelection::of(&views.market, call.params)?;
     Ok(selection.to_rows(call, move |instrument| {
         let symbol = instrument.definition.symbol;
-        let rolling = instrument.detached_rolling(DAY_NS, now);
+        let rolling = instrument.detached_rolling(DAY_NS, clock.time(instrument));
         let write_best = best(instrument);
         move |json: &mut Json| {
             let rolling = rolling.complete();
@@ -84,26 +85,31 @@ pub(super) fn day(views: &Views, call: &Call<'_>) -> Result<List, ApiError> {
 
 /// `ticker`: a rolling window of the requested size.
 pub(super) fn window(views: &Views, call: &Call<'_>) -> Result<List, ApiError> {
-    let (window_ns, now) = (window_ns(call.params)?, call.now);
-    statistics(&views.market, call, move |instrument| instrument.detached_rolling(window_ns, now))
+    let window_ns = window_ns(call.params)?;
+    statistics(&views.market, call, move |instrument, now| {
+        instrument.detached_rolling(window_ns, now)
+    })
 }
 
 /// `ticker/tradingDay`: the day in the requested time zone.
 pub(super) fn trading_day(views: &Views, call: &Call<'_>) -> Result<List, ApiError> {
-    let (offset, now) = (read::time_zone(call.params)?, call.now);
-    statistics(&views.market, call, move |instrument| instrument.detached_trading_day(now, offset))
+    let offset = read::time_zone(call.params)?;
+    statistics(&views.market, call, move |instrument, now| {
+        instrument.detached_trading_day(now, offset)
+    })
 }
 
 fn statistics(
     market: &Market,
     call: &Call<'_>,
-    ticker: impl Fn(&Instrument) -> DetachedTicker + 'static,
+    ticker: impl Fn(&Instrument, Stamp) -> DetachedTicker + 'static,
 ) -> Result<List, ApiError> {
     let extent = Extent::of(call.params)?;
+    let clock = PriceClock::of(call);
     let selection = SymbolSelection::some(market, call.params, SYMBOLS_MAX)?;
     Ok(selection.to_rows(call, move |instrument| {
         let symbol = instrument.definition.symbol;
-        let ticker = ticker(instrument);
+        let ticker = ticker(instrument, clock.time(instrument));
         move |json: &mut Json| {
             let ticker = ticker.complete();
             json.text_field("symbol", symbol.as_str());

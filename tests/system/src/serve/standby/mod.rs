@@ -4,6 +4,7 @@
 
 mod crashed_folder;
 mod following;
+mod generated_prices;
 mod preconditions;
 mod promotion;
 mod snapshots;
