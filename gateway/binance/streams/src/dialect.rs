@@ -40,6 +40,9 @@ pub struct ExtraStreams {
 
 /// Sends a message to the subscribers of a stream. `write` is called only if there are any.
 pub trait Publish {
+    /// Whether an instrument's generated prices are older than this time, and so must not be sent.
+    fn awaits_prices(&self, instrument: &Instrument, time: Stamp) -> bool;
+
     /// To a stream of one instrument.
     fn publish(&mut self, id: InstrumentId, topic: Topic, write: &dyn Fn(&mut Json));
 

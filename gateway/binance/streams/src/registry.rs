@@ -17,7 +17,7 @@ use protocol::{ApiKey, Event, InstrumentId, MILLISECOND_NS, SECOND_NS, Sequence,
 use super::control::{self, Control, Request};
 use super::dialect::{Dialect, ExtraStreams, Publish, SPOT, shown_symbol};
 use super::elapsed::{Elapsed, next_boundary};
-use super::history::{MessageKind, REPLAY_BYTES_MAX, ReplayBudget};
+use super::history::MessageKind;
 use super::market_stream::MarketStream;
 use super::name::{MarketTopic, Name, Stream, Topic, VenueTopic};
 use super::sbe_stream::{DEPTH_INTERVAL_NS, SNAPSHOT_INTERVAL_NS};
@@ -99,6 +99,10 @@ pub struct Streams {
 }
 
 impl Publish for Streams {
+    fn awaits_prices(&self, instrument: &Instrument, time: Stamp) -> bool {
+        self.publisher.awaits_prices(instrument, time)
+    }
+
     fn publish(&mut self, id: InstrumentId, topic: Topic, write: &dyn Fn(&mut Json)) {
         let mut streams = streams_mut(&mut self.symbol_streams, id).into_iter().flatten();
         if let Some(stream) = streams.find(|it| it.topic == topic) {
@@ -173,13 +177,11 @@ impl Streams {
     }
 
     pub fn with_dialect(options: &Options, dialect: &'static Dialect) -> Streams {
-        let records = ReplayBudget::new(options.resume_messages, REPLAY_BYTES_MAX);
-        let resume_kept_ns = u64::try_from(options.resume_kept.as_nanos()).unwrap_or(u64::MAX);
         Streams {
             streams_max: options.streams_max,
             now: Stamp(0),
             ahead: BTreeMap::new(),
-            publisher: Publisher::new(dialect, records, resume_kept_ns),
+            publisher: Publisher::new(options, dialect),
             connections: BTreeMap::new(),
             connections_made: 0,
             sbe_connections: 0,
@@ -242,7 +244,9 @@ impl Streams {
             let before =
                 self.ahead.get(&instrument.id).map_or(elapsed.before, |it| elapsed.before.max(*it));
             let elapsed = Elapsed { before, now: elapsed.now.max(before) };
-            for stream in self.symbol_streams.get_mut(*index).into_iter().flatten() {
+            let awaits_prices = self.publisher.awaits_prices(instrument, before);
+            let streams = self.symbol_streams.get_mut(*index).into_iter().flatten();
+            for stream in streams.filter(|stream| !awaits_prices || stream.has_only_changes()) {
                 stream.send_due(elapsed, instrument, &mut self.publisher);
             }
         }

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use gateway_core::json::{Json, TimeUnit};
+use gateway_core::options::Options;
 use gateway_core::wire::fan_out::WakeList;
 use gateway_core::wire::outbox::{BinaryMessage, Outbox};
 use marketdata::Instrument;
@@ -11,7 +12,7 @@ use protocol::{Sequence, Stamp};
 use super::ccxt_symbols::CcxtSymbols;
 use super::dialect::Dialect;
 use super::event_queue::EventQueue;
-use super::history::{MessageKind, ReplayBudget, ReplayBuffer, SentMessage};
+use super::history::{MessageKind, REPLAY_BYTES_MAX, ReplayBudget, ReplayBuffer, SentMessage};
 use super::message_buffer::{MessageBuffer, StreamPayload};
 
 /// Identifies a connection for the lifetime of the gateway.
@@ -192,24 +193,27 @@ pub(super) struct Publisher {
     resume_kept_ns: u64,
     /// The buffer in which binary messages are encoded.
     scratch: Vec<u8>,
+    plays_generated_markets: bool,
 }
 
 impl Publisher {
-    pub(super) fn new(
-        dialect: &'static Dialect,
-        replay_budget: ReplayBudget,
-        resume_kept_ns: u64,
-    ) -> Publisher {
-        let wake_list = WakeList::default();
+    pub(super) fn new(options: &Options, dialect: &'static Dialect) -> Publisher {
         Publisher {
             dialect,
             sequence: Sequence::NONE,
             ordinal: 0,
-            wake_list,
-            replay_budget,
-            resume_kept_ns,
+            wake_list: WakeList::default(),
+            replay_budget: ReplayBudget::new(options.resume_messages, REPLAY_BYTES_MAX),
+            resume_kept_ns: u64::try_from(options.resume_kept.as_nanos()).unwrap_or(u64::MAX),
             scratch: Vec::new(),
+            plays_generated_markets: options.plays_generated_markets,
         }
+    }
+
+    /// Whether the generated prices of this time have yet to be played. A message that shows the instrument's state
+    /// waits for them, because it would give old prices a new time.
+    pub(super) fn awaits_prices(&self, instrument: &Instrument, time: Stamp) -> bool {
+        self.plays_generated_markets && instrument.lacks_prices_at(time)
     }
 
     /// Publishes an object with these fields, which follows from the log.

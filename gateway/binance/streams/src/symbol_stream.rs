@@ -119,6 +119,11 @@ impl SymbolStream {
         Some((stream, &mut self.subscribers))
     }
 
+    /// Whether its periodic messages list changes, and show no state.
+    pub(super) fn has_only_changes(&self) -> bool {
+        matches!(self.state, State::Depth(..) | State::Sbe(SbeStream::Depth(_)))
+    }
+
     /// Called for a new subscriber. A stream that shows a state sends it at the next boundary, even if
     /// unchanged.
     pub(super) fn on_subscribe(&mut self) {
@@ -354,9 +359,10 @@ impl State {
         let is_one = interval.next_open(*next_close, offset) > elapsed.now;
         let limit = if is_one { 1 } else { CLOSED_CANDLES_MAX };
         let last = just_before(interval.open_time(elapsed.now, offset));
-        let candles = instrument.candles.candles(interval, None, Some(last), limit, last, offset);
-        for candle in candles.iter().filter(|candle| candle.open_stamp >= first_open) {
-            send(candle, Stamp(candle.close_stamp.0.saturating_add(1)), true);
+        let candles =
+            instrument.detached_candles(interval, (None, Some(last)), limit, last, offset);
+        for candle in candles.filter(|candle| candle.open_stamp >= first_open) {
+            send(&candle, Stamp(candle.close_stamp.0.saturating_add(1)), true);
         }
         *next_close = interval.next_open(elapsed.now, offset);
         *is_due = false;

@@ -24,6 +24,7 @@ use super::*;
 mod auctions;
 mod depth;
 mod fan_out;
+mod generated;
 mod payloads;
 mod resume;
 mod sbe_streams;

@@ -108,7 +108,8 @@ impl VenueStream {
         let new = std::mem::take(&mut self.new_subscribers);
         self.are_all_due = false;
         self.hides_own = own.is_some_and(|own| venues.hides(own, &self.symbol));
-        if let Some(own) = own.filter(|_| !self.hides_own) {
+        // A book that awaits its prices is sent when those change it.
+        if let Some(own) = own.filter(|own| !self.hides_own && !publisher.awaits_prices(own, now)) {
             let row = BookRow::own(own, &depths, None, now).with_own_levels(own, self.details);
             publisher.send_to(&self.subscribers, &new, MessageKind::Local, |json| {
                 row.write_message(json, now)
@@ -203,7 +204,7 @@ impl VenueStream {
             });
         }
         match self.topic {
-            _ if !self.is_own_due => {}
+            _ if !self.is_own_due || publisher.awaits_prices(own, elapsed.before) => {}
             VenueTopic::Mirror | VenueTopic::Imbalance(_, Speed::AtOnce, _) => {}
             VenueTopic::Consolidated => self.consolidate(elapsed, Some(own), view, publisher),
             VenueTopic::Imbalance(depths, ..) => self.send_own(own, &depths, boundary, publisher),
@@ -264,6 +265,10 @@ impl VenueStream {
     ) {
         let boundary = elapsed.ends(INTERVAL_NS).last().filter(|it| *it > self.sent);
         let Some(boundary) = boundary else { return };
+        let shown = own.filter(|own| !view.venues.hides(own, &self.symbol));
+        if shown.is_some_and(|own| publisher.awaits_prices(own, elapsed.before)) {
+            return;
+        }
         self.sent = boundary;
         self.due.clear();
         (self.is_own_due, self.are_all_due) = (false, false);

@@ -71,10 +71,13 @@ impl Service {
         market_data.handle(session, message, &core.views.market)?;
         let late = std::mem::take(&mut market_data.late_snapshots);
         if !late.is_empty() {
-            late.iter().for_each(|(instrument, _)| core.price_readers.note(*instrument));
+            late.iter().for_each(|snapshot| core.price_readers.note(snapshot.instrument));
             let market_data = Arc::clone(&self.subscriptions);
             core.with_played_prices(Box::new(move |core| {
-                market_data.lock().send_snapshots(&late, &core.views.market);
+                let mut market_data = market_data.lock();
+                for snapshot in late {
+                    market_data.send_snapshot(snapshot, &core.views.market);
+                }
             }));
         }
         Ok(())

@@ -34,12 +34,19 @@ pub struct MarketData {
     touched: Vec<InstrumentId>,
     /// The log time of the newest command.
     now: Stamp,
-    /// A single snapshot needs the generated prices of this time. It is 0 unless this gateway plays them.
+    /// A snapshot needs the generated prices of this time. It is 0 unless this gateway plays them.
     pub(super) prices_wanted_at: Stamp,
-    /// The single snapshots of the last request that wait for those prices.
-    pub(super) late_snapshots: Vec<(InstrumentId, Recipient)>,
+    /// The snapshots of the last request that wait for those prices.
+    pub(super) late_snapshots: Vec<DueSnapshot>,
     lists_sent: u64,
     wake_list: WakeList,
+}
+
+/// A single snapshot, or the first one of a subscription.
+pub(super) struct DueSnapshot {
+    pub(super) instrument: InstrumentId,
+    recipient: Recipient,
+    is_subscription: bool,
 }
 
 impl MarketData {
@@ -113,31 +120,42 @@ impl MarketData {
         check_snapshot_size(&content, &instruments)?;
         let recipient = Recipient { session: session.clone(), request_id: id.into(), content };
         // The snapshots of a request keep their order, so they wait together.
-        let is_late =
-            instruments.iter().any(|instrument| instrument.lacks_prices_at(self.prices_wanted_at));
+        let is_late = (content.has_book() || !is_subscription)
+            && instruments
+                .iter()
+                .any(|instrument| instrument.lacks_prices_at(self.prices_wanted_at));
         for instrument in instruments {
-            let output = &mut Output { instrument, wake_list: &mut self.wake_list };
             if is_subscription {
-                let subscription = Subscription::start(recipient.clone(), output);
+                let subscription = Subscription::waiting(recipient.clone());
                 self.subscriptions.entry(instrument.id).or_default().push(subscription);
-            } else if is_late {
-                self.late_snapshots.push((instrument.id, recipient.clone()));
+            }
+            let recipient = recipient.clone();
+            let snapshot = DueSnapshot { instrument: instrument.id, recipient, is_subscription };
+            if is_late {
+                self.late_snapshots.push(snapshot);
             } else {
-                recipient.send_single_snapshot(output);
+                self.send_snapshot(snapshot, market);
             }
         }
         Ok(())
     }
 
-    pub(super) fn send_snapshots(
-        &mut self,
-        snapshots: &[(InstrumentId, Recipient)],
-        market: &Market,
-    ) {
-        for (id, recipient) in snapshots {
-            let Some(instrument) = market.instrument(*id) else { continue };
-            recipient
-                .send_single_snapshot(&mut Output { instrument, wake_list: &mut self.wake_list });
+    pub(super) fn send_snapshot(&mut self, snapshot: DueSnapshot, market: &Market) {
+        let Some(instrument) = market.instrument(snapshot.instrument) else { return };
+        let output = &mut Output { instrument, wake_list: &mut self.wake_list };
+        let DueSnapshot { recipient, is_subscription, .. } = snapshot;
+        if !is_subscription {
+            return recipient.send_single_snapshot(output);
+        }
+        // It may have ended while it waited.
+        let mut all = self.subscriptions.get_mut(&instrument.id).into_iter().flatten();
+        let waiting = all.find(|subscription| {
+            subscription.is_waiting
+                && subscription.recipient.session.connection == recipient.session.connection
+                && subscription.recipient.request_id == recipient.request_id
+        });
+        if let Some(waiting) = waiting {
+            *waiting = Subscription::start(waiting.recipient.clone(), output);
         }
     }
 

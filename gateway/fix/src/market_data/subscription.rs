@@ -54,9 +54,24 @@ pub(super) struct Subscription {
     has_new_official_price: bool,
     /// `None` if the book is sent after every command that changes it.
     interval_ns: Option<u64>,
+    /// Until its first snapshot, it sends nothing.
+    pub(super) is_waiting: bool,
 }
 
 impl Subscription {
+    /// Returns a subscription whose first snapshot waits for generated prices.
+    pub(super) fn waiting(recipient: Recipient) -> Subscription {
+        Subscription {
+            recipient,
+            trades: Vec::new(),
+            book: Book::None,
+            official_prices: Vec::new(),
+            has_new_official_price: false,
+            interval_ns: None,
+            is_waiting: true,
+        }
+    }
+
     /// Sends the first snapshot, and returns the subscription that continues from it.
     pub(super) fn start(recipient: Recipient, output: &mut Output<'_>) -> Subscription {
         let (content, dialect) = (recipient.content, recipient.session.dialect);
@@ -82,18 +97,12 @@ impl Subscription {
             true => Book::All(AllLevels::new(&levels, depth.last_update())),
             false => Book::Best(BestLevels { sent: levels, is_stale: false }),
         };
-        Subscription {
-            recipient,
-            trades: Vec::new(),
-            book,
-            official_prices,
-            has_new_official_price: false,
-            interval_ns,
-        }
+        let waiting = Subscription::waiting(recipient);
+        Subscription { book, official_prices, interval_ns, is_waiting: false, ..waiting }
     }
 
     pub(super) fn trade(&mut self, trade: &TradeEntry, output: &mut Output<'_>) {
-        if !self.recipient.content.has_trades {
+        if self.is_waiting || !self.recipient.content.has_trades {
             return;
         }
         if self.trades.len() == ENTRIES_MAX {
@@ -118,6 +127,9 @@ impl Subscription {
     }
 
     pub(super) fn day_changed(&mut self, output: &mut Output<'_>) {
+        if self.is_waiting {
+            return;
+        }
         let Subscription { recipient, official_prices, .. } = self;
         let before =
             std::mem::replace(official_prices, recipient.official_prices(output.instrument));

@@ -10,6 +10,7 @@ use protocol::{MILLISECOND_NS, Side};
 use super::{Dialect, MarketData, Sender, Session};
 
 mod books;
+mod generated;
 mod messages;
 
 #[derive(Default)]

@@ -31,19 +31,20 @@ fn event_applied(streams: &mut dyn Publish, event: &Event, time: Stamp, views: &
 
 /// Sends the mark prices at the last interval boundary that was passed, whether or not they have changed.
 fn send_mark_prices(streams: &mut dyn Publish, elapsed: Elapsed, views: &Views) {
-    let market = &views.market;
     for speed in [Speed::Slow, Speed::Every3Seconds] {
         let Some(time) = elapsed.ends(speed.interval_ns()).last() else { continue };
-        let priced = || market.contracts().filter(|(_, contract)| contract.mark != Price::ZERO);
-        for (instrument, contract) in priced() {
+        let priced = Vec::from_iter(views.market.contracts().filter(|(instrument, contract)| {
+            contract.mark != Price::ZERO && !streams.awaits_prices(instrument, elapsed.before)
+        }));
+        for (instrument, contract) in &priced {
             streams.publish(instrument.id, Topic::MarkPrice(speed), &|json| {
                 json.object(|json| market_payload::mark_price(json, contract, time));
             });
         }
-        if priced().next().is_some() {
+        if !priced.is_empty() {
             streams.publish_to_market(MarketTopic::MarkPrices(speed), &|json| {
                 json.array(|json| {
-                    for (_, contract) in priced() {
+                    for (_, contract) in &priced {
                         json.object(|json| market_payload::mark_price(json, contract, time));
                     }
                 });
