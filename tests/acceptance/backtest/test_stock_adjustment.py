@@ -121,6 +121,34 @@ def test_two_downloads_join_without_a_step(binary, tmp_path, columns, older, new
         assert candles(test) == dict.fromkeys(DAYS, [newer[-1][0]] * 4)
 
 
+APART = {
+    "only the newer includes a dividend": (YFINANCE, [(50, 0, 0)] * 5, [(48, 0, 0)] * 4 + [(48, 2, 0)]),
+    "only the newer includes a split": (YFINANCE, [(100, 0, 0)] * 5, [(25, 0, 0)] * 4 + [(25, 0, 4)]),
+    "neither names the dividend": (YFINANCE, [(50, 0, 0)] * 5, [(48, 0, 0)] * 5),
+    "the closes include a later split": ("Adj Close", [(100, 100)] * 5, [(25, 25)] * 5),
+    "a rise looks like a reverse split": ("Adj Close", [(50, 50)] * 5, [(65, 45.5)] * 5),
+}
+
+
+@pytest.mark.parametrize("columns, older, newer", APART.values(), ids=APART)
+def test_adjusted_downloads_without_a_shared_day_need_a_flag(binary, tmp_path, columns, older, newer):
+    rows = [(day, *cells) for day, cells in zip(DAYS, older + newer, strict=True)]
+    paths = [write(tmp_path, rows[:5], columns, "ACME_1"), write(tmp_path, rows[5:], columns, "ACME_2")]
+    converted = [convert(binary, path) for path in paths]
+    assert "give --no-adjust" in refusal(binary, *paths, "--stocks")
+    assert "with one command" in refusal(binary, *converted, "--stocks")
+    for files in [paths, converted]:
+        assert hold(binary, *files, "--stocks", "--no-adjust", *FUNDS)[0] == 100 * (newer[0][0] - older[0][0])
+
+
+@pytest.mark.parametrize("name, step", [("BTCUSDT", 1), ("BTC-USD", 7)])
+def test_downloads_of_a_coin_need_no_shared_day(binary, tmp_path, name, step):
+    rows = [(DAYS[0] + timedelta(days=step * number), 50, 0, 0) for number in range(16)]
+    paths = [write(tmp_path, rows[:8], YFINANCE, f"{name}_1"), write(tmp_path, rows[8:], YFINANCE, f"{name}_2")]
+    for files in [paths, [convert(binary, path) for path in paths]]:
+        assert hold(binary, *files)[0] == 0
+
+
 def test_an_adjusted_file_is_not_played_with_a_raw_one(binary, tmp_path):
     adjusted = write(tmp_path, [(day, 48, 0, 0) for day in DAYS[:3]], YFINANCE, "ACME_1")
     raw = write(tmp_path, DIVIDEND[3:], "dividend", "ACME_2")

@@ -1,7 +1,9 @@
 //! Finds the dividends and splits that a stock's prices lack (docs/reference/recordings.md).
 
-use anyhow::{Result, bail};
-use protocol::date::day_text;
+use std::collections::BTreeSet;
+
+use anyhow::{Result, bail, ensure};
+use protocol::date::{day_text, weekday};
 use protocol::{DAY_NS, SCALE};
 
 use crate::adjustment::{Step, is_large, quotient, ratio, times};
@@ -17,6 +19,8 @@ pub(crate) struct FileDays {
     /// Its header says that the prices include dividends and splits.
     pub(crate) is_adjusted: bool,
     pub(crate) has_adjusted_close: bool,
+    /// It has the ticker of a coin at Yahoo.
+    pub(crate) is_coin: bool,
     pub(crate) candle_ns: u64,
     pub(crate) days: Vec<Day>,
 }
@@ -100,16 +104,56 @@ pub(crate) fn find(mut files: Vec<FileDays>, may_be_raw: bool) -> Result<Vec<Ste
              --no-adjust to play both as they are"
         );
     }
+    if !are_of_coin(&files) {
+        check_joins(&files, &steps, adjusted.is_some())?;
+    }
     Ok(steps)
 }
 
-impl FileDays {
-    /// Whether its first day names a dividend or a split, which only the prices of an earlier file can lack.
-    pub(crate) fn begins_with_action(&self) -> bool {
-        let first = self.days.iter().min_by_key(|day| day.first);
-        !self.is_adjusted && first.is_some_and(|day| day.dividend > 0 || day.split > 0)
-    }
+/// Whether the prices alone do not show how these files join another: they may be adjusted, or a first day names a
+/// dividend or a split, which only the prices of an earlier file can lack.
+pub(crate) fn are_needed_to_join(files: &[FileDays]) -> bool {
+    let is_needed = |file: &FileDays| {
+        let first = file.days.iter().min_by_key(|day| day.first);
+        file.is_adjusted
+            || file.has_adjusted_close
+            || first.is_some_and(|day| day.dividend > 0 || day.split > 0)
+    };
+    files.iter().any(is_needed) && !are_of_coin(files)
+}
 
+/// Yahoo gives coins the columns of stocks. But no stock trades on all days of the week.
+fn are_of_coin(files: &[FileDays]) -> bool {
+    let days = files.iter().filter(|file| file.candle_ns <= DAY_NS).flat_map(|file| &file.days);
+    let weekdays = BTreeSet::from_iter(days.map(|day| weekday(day.first / DAY_NS)));
+    weekdays.len() == 7 || files.iter().any(|file| file.is_coin)
+}
+
+/// A download is adjusted up to the day on which it was made, which it does not name. So without a shared day, nothing
+/// shows what the older of two lacks. Beside an adjusted close, the prices may include splits, but no dividends.
+fn check_joins(files: &[FileDays], steps: &[Step], are_adjusted: bool) -> Result<()> {
+    for file in files {
+        let Some((older, before)) = file.day_before(files) else { continue };
+        let day = &file.days[0];
+        if older.candle_ns > file.candle_ns && older.end() > day.first {
+            continue;
+        }
+        let known = steps.iter().filter(|step| step.time == day.first);
+        let jump =
+            known.fold(ratio(day.open, before.close), |jump, step| quotient(jump, step.price));
+        let may_include_splits = file.has_adjusted_close || older.has_adjusted_close;
+        ensure!(
+            !(are_adjusted || (may_include_splits && is_large(jump))),
+            "{} and {} have no day in common, so nothing shows whether they are adjusted for the same dividends and \
+             splits: download them so that they overlap, or give --no-adjust to play both as they are",
+            older.name,
+            file.name
+        );
+    }
+    Ok(())
+}
+
+impl FileDays {
     fn end(&self) -> u64 {
         self.days.last().map_or(0, |day| day.last + self.candle_ns)
     }
@@ -152,12 +196,14 @@ impl FileDays {
             return Ok(steps);
         }
         // Where the adjusted close has steps, it has the dividends. But it cannot show one on the first day.
-        let at_start = self.day_before(files).map(|before| [before, &self.days[0]]);
+        let at_start = self.day_before(files).map(|(_, before)| [before, &self.days[0]]);
         if let Some([before, day]) = at_start.filter(|[_, day]| day.split == 0 && day.dividend == 0)
         {
-            // Two downloads have unrelated adjusted closes. But if the prices confirm their step, it is a split.
+            // Two downloads have unrelated adjusted closes, and each ends with its close. But one may be cut at a split.
             let shares = quotient(day.adjustment(), before.adjustment());
-            if jumps_by(shares, ratio(day.close, before.close)) {
+            if before.adjusted_close != before.close
+                && jumps_by(shares, ratio(day.close, before.close))
+            {
                 steps.push(Step::of_split(day.first, shares));
             }
         }
@@ -196,14 +242,14 @@ impl FileDays {
         steps
     }
 
-    /// The last day before its first one, unless another file goes on from there.
-    fn day_before<'a>(&self, files: &'a [FileDays]) -> Option<&'a Day> {
+    /// The last day before its first one, with its file, unless another file goes on from there.
+    fn day_before<'a>(&self, files: &'a [FileDays]) -> Option<(&'a FileDays, &'a Day)> {
         let start = self.days[0].first;
         let earlier = files.iter().filter(|file| file.days[0].first < start);
         earlier
-            .filter_map(|file| file.days.last())
-            .max_by_key(|day| day.last)
-            .filter(|day| day.last < start)
+            .filter_map(|file| Some((file, file.days.last()?)))
+            .max_by_key(|(_, day)| day.last)
+            .filter(|(_, day)| day.last < start)
     }
 
     /// An older download lacks the later splits, and if it is adjusted the later dividends. A day that both have shows

@@ -37,13 +37,24 @@ pub(crate) trait Part: Send + Sync {
         false
     }
 
-    /// Whether the prices of a listing were adjusted for dividends and splits when the file was converted.
-    fn is_adjusted(&self, _listing: usize) -> bool {
-        false
+    /// How the originals of a listing were read, if the file was converted.
+    fn reading(&self, _listing: usize) -> Reading {
+        Reading::default()
     }
 
     /// Returns the updates. Of those before `from`, only enough to rebuild the books at that time are needed.
     fn updates(self: Arc<Self>, from: u64) -> Result<UpdateIterator>;
+}
+
+/// How the originals of a listing were read when they were converted.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Reading {
+    /// Its prices were scaled for dividends or splits.
+    pub(crate) is_adjusted: bool,
+    /// Its times had no zone, and were read as UTC.
+    pub(crate) has_local_times: bool,
+    /// Only its originals show whether it joins another file without a step.
+    pub(crate) needs_originals: bool,
 }
 
 /// The results of opening the files. All texts are safe for terminals.

@@ -18,9 +18,9 @@ use crate::archives::Archives;
 use crate::candle_dates::DatedBy;
 use crate::captured::CaptureFiles;
 use crate::caveats;
-use crate::compact::{CompactFile, Reading};
+use crate::compact::CompactFile;
 use crate::contracts::{self, ContractFiles, MarkPaths};
-use crate::corporate_actions::{self, FileDays};
+use crate::corporate_actions;
 use crate::files::Files;
 use crate::filters;
 use crate::formats::number::divisor;
@@ -28,7 +28,7 @@ use crate::gaps::WithGaps;
 use crate::generated::{GeneratedPrices, GeneratedTrades};
 use crate::in_sessions::InSessions;
 use crate::merge::{Lane, MergedUpdates};
-use crate::part::{Findings, Part, UpdateIterator};
+use crate::part::{Findings, Part, Reading, UpdateIterator};
 use crate::path::{Expanded, step_time, step_time_in, with_depth};
 use crate::session_fit::SessionFit;
 use crate::sessions::{self, Sessions};
@@ -367,13 +367,13 @@ impl Recording {
         let mut adjustments = Vec::new();
         let mut adjusted_symbols = Vec::new();
         for index in 0..self.listings.len() {
-            let was_adjusted = self.was_adjusted(index, options)?;
+            let converted = self.converted_reading(index, options)?;
             let listing = &mut self.listings[index];
             let files = findings.days.remove(&bare(&listing.symbol));
             let files =
                 files.filter(|_| listing.detail == Detail::Trades && listing.multiplier == 1);
             let files = files.unwrap_or_default();
-            let begins_with_action = files.iter().any(FileDays::begins_with_action);
+            let needs_originals = corporate_actions::are_needed_to_join(&files);
             let steps = corporate_actions::find(files, options.adjust == Adjust::AlsoByJumps)?;
             let adjustment = Adjustment::new(steps);
             if !adjustment.is_empty() {
@@ -381,10 +381,11 @@ impl Recording {
                 listing.tick.0 = divisor(listing.tick.0.into(), ADJUSTED_TICK.0.into()) as u64;
                 listing.ticks.clear();
             }
-            let is_adjusted = was_adjusted || !adjustment.is_empty();
+            let is_adjusted = converted.is_adjusted || !adjustment.is_empty();
             adjusted_symbols.extend(is_adjusted.then(|| Escaped(&listing.symbol).to_string()));
             self.readings.push(Reading {
-                is_adjusted: is_adjusted || begins_with_action,
+                is_adjusted,
+                needs_originals: needs_originals || converted.needs_originals,
                 has_local_times: findings.has_local_times && !findings.has_other_times,
             });
             adjustments.push(adjustment);
@@ -399,30 +400,31 @@ impl Recording {
         Ok(())
     }
 
-    /// Whether a converted file has adjusted prices of a listing. Those are scaled to the end of that file alone.
-    fn was_adjusted(&self, listing: usize, options: &Options) -> Result<bool> {
-        let own_index = |named: &NamedPart| {
-            named.listing_indices.iter().position(|index| *index == Some(listing))
-        };
-        let parts =
-            Vec::from_iter(self.parts.iter().filter_map(|named| Some((named, own_index(named)?))));
-        let Some((adjusted, _)) =
-            parts.iter().find(|(named, index)| named.part.is_adjusted(*index))
+    /// What a converted file says about a listing. Its adjusted prices are scaled to the end of that file alone.
+    fn converted_reading(&self, listing: usize, options: &Options) -> Result<Reading> {
+        let with_reading = self.parts.iter().filter_map(|named| {
+            let own = named.listing_indices.iter().position(|index| *index == Some(listing))?;
+            Some((&named.name, named.part.reading(own)))
+        });
+        let readings = Vec::from_iter(with_reading);
+        let adjusts = options.adjust != Adjust::Never;
+        let stands_alone =
+            |reading: &Reading| reading.is_adjusted || (adjusts && reading.needs_originals);
+        let Some((name, reading)) = readings.iter().find(|(_, reading)| stands_alone(reading))
         else {
-            return Ok(false);
+            return Ok(Reading::default());
         };
-        let name = &adjusted.name;
         let symbol = Escaped(&self.listings[listing].symbol);
         ensure!(
-            options.adjust != Adjust::Never,
+            adjusts,
             "{name} has adjusted prices of {symbol}: convert its originals again with --no-adjust"
         );
         ensure!(
-            parts.len() == 1,
+            readings.len() == 1,
             "{name} was adjusted for dividends and splits by itself, so it does not join the other files of \
              {symbol}: convert all their originals with one command"
         );
-        Ok(true)
+        Ok(*reading)
     }
 
     pub(crate) fn of_good_files(

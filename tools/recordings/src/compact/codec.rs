@@ -30,6 +30,7 @@ use protocol::futures::{FUNDING_RATE_MAX, is_funding_rate};
 use protocol::{Amount, Price, Quantity, Side, Stamp};
 
 use crate::book::ENTRIES_MAX;
+use crate::part::Reading;
 use crate::time::TIME_MAX;
 
 const SNAPSHOT: u8 = 0;
@@ -49,15 +50,6 @@ const FUNDING_RATE: u8 = 24;
 const RATE_BASE: u64 = FUNDING_RATE_MAX.unsigned_abs();
 /// The maximum number of changes in one update: enough to remove a full book and add another.
 const CHANGES_MAX: u64 = 3 * ENTRIES_MAX as u64;
-
-/// How the originals of a listing were read when they were converted.
-#[derive(Debug, Clone, Copy, Default)]
-pub(crate) struct Reading {
-    /// Its prices were scaled for dividends or splits.
-    pub(crate) is_adjusted: bool,
-    /// Its times had no zone, and were read as UTC.
-    pub(crate) has_local_times: bool,
-}
 
 /// The previous values of a frame, against which the next ones are delta-encoded.
 #[derive(Default)]
@@ -99,7 +91,11 @@ impl Encoder {
                 self.number(time.0.into());
             }
         }
-        self.number(u128::from(reading.is_adjusted) + 2 * u128::from(reading.has_local_times));
+        self.number(
+            u128::from(reading.is_adjusted)
+                + 2 * u128::from(reading.has_local_times)
+                + 4 * u128::from(reading.needs_originals),
+        );
     }
 
     pub(super) fn update(&mut self, update: &MarketUpdate) {
@@ -249,7 +245,11 @@ impl Decoder {
 
     pub(super) fn reading(&mut self, version: u32) -> Result<Reading> {
         let bits: u8 = if version > 4 { self.number()? } else { 0 };
-        Ok(Reading { is_adjusted: bits & 1 != 0, has_local_times: bits & 2 != 0 })
+        Ok(Reading {
+            is_adjusted: bits & 1 != 0,
+            has_local_times: bits & 2 != 0,
+            needs_originals: bits & 4 != 0,
+        })
     }
 
     fn coverage(&mut self) -> Result<ContractCoverage> {

@@ -13,7 +13,8 @@
 //!   first price, book (0 levels, 1 orders, 2 generated levels, 3 none), min notional; the text exchangeInfo; from
 //!   version 2, the length of the longest candle; from version 3, the length of the shortest mark candle, then the
 //!   time ranges that have marks and those that have funding rates, each as a count and pairs of numbers; from
-//!   version 5, a number with 1 if the prices were adjusted, plus 2 if the times had no zone and count as UTC
+//!   version 5, a number with 1 if the prices were adjusted, plus 2 if the times had no zone and count as UTC, plus 4
+//!   if only the originals can be joined with other files
 //! - 2: updates
 //! - 3: an update with each complete book at `time`. A seek follows the headers and starts at the last such frame
 //!   before its target

@@ -6,6 +6,5 @@ mod frame;
 mod read;
 mod write;
 
-pub(crate) use codec::Reading;
 pub(crate) use read::CompactFile;
 pub(crate) use write::Writer;

@@ -9,11 +9,11 @@ use cli_support::open::InputFile;
 use feed::update::{Change, Listing, MarketUpdate};
 use protocol::Stamp;
 
-use super::codec::{Decoder, Reading};
+use super::codec::Decoder;
 use super::frame::{BOOKS, END, FramePosition, Header, LISTINGS, MAGIC, UPDATES, VERSION, read};
 use crate::date::Zone;
 use crate::input::Input;
-use crate::part::{Part, UpdateIterator};
+use crate::part::{Part, Reading, UpdateIterator};
 use crate::symbol::SYMBOLS_MAX;
 
 pub(crate) struct CompactFile {
@@ -100,8 +100,8 @@ impl Part for CompactFile {
         &self.listings
     }
 
-    fn is_adjusted(&self, listing: usize) -> bool {
-        self.readings[listing].is_adjusted
+    fn reading(&self, listing: usize) -> Reading {
+        self.readings[listing]
     }
 
     fn end(&self) -> Option<u64> {

@@ -8,9 +8,10 @@ use anyhow::Result;
 use feed::update::{Change, Listing, MarketUpdate};
 use protocol::Stamp;
 
-use super::codec::{Encoder, Reading};
+use super::codec::Encoder;
 use super::frame::{BOOKS, END, FramePosition, LISTINGS, MAGIC, UPDATES, VERSION};
 use crate::book::{Book, snapshots};
+use crate::part::Reading;
 
 /// A frame ends with the update that brings it to this size.
 const FRAME_BYTES: usize = 1 << 18;

@@ -45,6 +45,7 @@ pub(super) fn read(
             name: file.to_string(),
             is_adjusted: is_adjusted(&table.shape.columns),
             has_adjusted_close: table.has(Column::AdjustedClose),
+            is_coin: table.shape.conventions.is_coin,
             candle_ns: table.shape.conventions.interval.map_or(0, |interval| interval.0),
             days,
         });
