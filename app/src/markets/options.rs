@@ -18,8 +18,8 @@ pub struct ReadOptions {
     /// Length of the candles, as in 1m, 4h or 1d; default: inferred from the files
     #[arg(long, value_name = "LENGTH")]
     pub interval: Option<Interval>,
-    /// Whether a date such as 01/02/2024 has the day or the month first; default: inferred from the files
-    #[arg(long, value_name = "dmy|mdy")]
+    /// Whether a date such as 01/02/2024 has the day, the month or the year first; default: inferred from the files
+    #[arg(long, value_name = "dmy|mdy|ymd")]
     pub date_order: Option<DateOrder>,
     /// Kind and columns of tables, as in trades,time=ts,price=px,quantity=#3; may be repeated; default: recognized
     #[arg(long, value_name = "KIND,ROLE=COLUMN,…")]

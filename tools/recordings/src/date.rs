@@ -15,12 +15,13 @@ const MONTHS: [&str; 12] =
     ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"];
 const WEEKDAYS: [&str; 7] = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
 
-/// The order of day and month in a date such as 01/02/2024.
+/// The order of the parts of a date such as 01/02/2024 or 240201.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum DateOrder {
     #[default]
     DayFirst,
     MonthFirst,
+    YearFirst,
 }
 
 impl FromStr for DateOrder {
@@ -30,7 +31,8 @@ impl FromStr for DateOrder {
         match text.to_ascii_lowercase().as_str() {
             "dmy" => Ok(DateOrder::DayFirst),
             "mdy" => Ok(DateOrder::MonthFirst),
-            _ => Err("expected dmy (day first) or mdy (month first)"),
+            "ymd" => Ok(DateOrder::YearFirst),
+            _ => Err("expected dmy (day first), mdy (month first) or ymd (year first)"),
         }
     }
 }
@@ -112,6 +114,12 @@ pub(crate) fn parse_apart(date: &[u8], clock: &[u8], order: DateOrder) -> Option
         let midnight = parse(date, order).or_else(|| spreadsheet_day(date))?.as_utc();
         on_day(midnight, Scanner(clock)).filter(|_| midnight.is_multiple_of(DAY_S * SECOND_NS))
     })
+}
+
+/// Puts slashes into a date of six digits, such as 240301. [`parse`] does not take that for a date, as it may be any number.
+pub(crate) fn with_slashes(text: &[u8]) -> Option<Vec<u8>> {
+    let is_short = text.len() == 6 && text.iter().all(u8::is_ascii_digit);
+    is_short.then(|| [&text[..2], &text[2..4], &text[4..]].join(&b'/'))
 }
 
 /// A Unix time as a spreadsheet shows it: `1,709,251,200`.
@@ -224,6 +232,10 @@ impl<'a> Scanner<'a> {
             [Short(first), Short(second), last] => Some(match order {
                 DateOrder::DayFirst => (year(last)?, second, first),
                 DateOrder::MonthFirst => (year(last)?, first, second),
+                DateOrder::YearFirst => {
+                    let Short(day) = last else { return None };
+                    (year(Short(first))?, second, day)
+                }
             }),
             _ => None,
         }

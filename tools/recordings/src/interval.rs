@@ -95,7 +95,8 @@ impl Interval {
         let usual = counts.iter().find(|(_, count)| 2 * **count > steps.len()).map(|it| *it.0);
         let named = named.map(|it| it.0).filter(divides_most);
         let named = named.filter(|_| steps.len() < STEPS_MIN || usual.is_none());
-        let length = named.or_else(|| counts.keys().rev().copied().find(divides_most)).or(usual);
+        let length = named.or_else(|| step_within_days(steps));
+        let length = length.or_else(|| counts.keys().rev().copied().find(divides_most)).or(usual);
         let common = counts.keys().fold(0, |all, step| divisor(all, (*step).into())) as u64;
         let length =
             length.or((steps.len() >= 4 * STEPS_MIN && common >= SECOND_NS).then_some(common));
@@ -124,6 +125,19 @@ impl Interval {
     }
 }
 
+/// The usual step within a day, if most days have the same times and a night between them. A stock's open and its
+/// breaks need not lie on the grid of its candles, as with hours that begin at 09:30, 10:00 and 11:00.
+fn step_within_days(steps: &[u64]) -> Option<u64> {
+    let mut counts = BTreeMap::<&[u64], usize>::new();
+    for day in steps.split(|step| *step > DAY_NS / 2) {
+        *counts.entry(day).or_default() += 1;
+    }
+    let days: usize = counts.values().sum();
+    let (usual, _) = counts.into_iter().find(|(_, count)| *count > 1 && 2 * count > days)?;
+    let frequency = |step: u64| usual.iter().filter(|other| **other == step).count();
+    usual.iter().copied().max_by_key(|step| (frequency(*step), *step))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -145,6 +159,8 @@ mod tests {
         check(&[], "AAPL_daily.csv", Some("1d"));
         check(&[8, 12], "BTCUSDT.csv", None);
         check(&[], "", None);
+        check(&[30, 60, 60, 60, 60, 60, 1_110].repeat(4), "", Some("1h"));
+        check(&[60, 150, 60, 1_170].repeat(6), "", Some("1h"));
         check(&Vec::from_iter((20..50).map(|it| it * 5)), "", Some("5m"));
     }
 }

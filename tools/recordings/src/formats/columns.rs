@@ -7,7 +7,7 @@ use super::header::Header;
 use super::layout::{Column, Layout, Publisher};
 use super::records::{shown, time_in};
 use super::vocabulary::means;
-use crate::date::{WrittenTime, spreadsheet_day};
+use crate::date::{WrittenTime, spreadsheet_day, with_slashes};
 
 /// A table of Binance's public data. Its rules apply only to a table with its own names.
 struct BinanceTable {
@@ -67,6 +67,8 @@ pub(super) struct Columns {
     /// The venue in the first rows of candles, which may go on at another venue.
     pub(super) venue: Option<String>,
     pub(super) is_venue_stated: bool,
+    /// The time is a date of six digits.
+    pub(super) has_short_dates: bool,
     pub(super) levels: Levels,
     /// The value of the side that means a bid or a buying taker, if the usual words do not apply.
     pub(super) buy: Option<Vec<u8>>,
@@ -98,6 +100,7 @@ impl Columns {
             symbol: None,
             venue: None,
             is_venue_stated: header.is_stated(Column::Venue),
+            has_short_dates: false,
             levels: Levels::new(),
             buy: None,
             names: header.written.clone(),
@@ -244,8 +247,16 @@ impl Columns {
 
     /// Of several columns with a time, one that needs no time zone is preferred.
     fn find_time(&mut self, header: &Header, row: &[&[u8]]) {
-        // Only the name tells a spreadsheet's date from another number.
+        // Only the name tells a date of six digits, or that of a spreadsheet, from another number.
+        let is_short_date = |position: usize| {
+            let is_date = header.named("date") == Some(position) || header.is_stated(Column::Time);
+            is_date && row.get(position).is_some_and(|cell| with_slashes(cell).is_some())
+        };
         let written_at = |position: usize| {
+            if is_short_date(position) {
+                // Which day it is depends on all rows.
+                return Some(WrittenTime::Day(0));
+            }
             let cell = row.get(position)?;
             let is_date = header.named("date") == Some(position);
             time_in(cell).or_else(|| spreadsheet_day(cell).filter(|_| is_date))
@@ -253,8 +264,11 @@ impl Columns {
         let mut named_times = header.find_all(Column::Time).map(written_at);
         let has_date = named_times.any(|time| matches!(time, Some(WrittenTime::Day(_))));
         // Beside a date, 143000000 is half past two, and no Unix time of 1974.
-        let time_at =
-            |position| written_at(position).filter(|_| !has_date || !is_time_of_day(row[position]));
+        let time_at = |position| {
+            let written = written_at(position)?;
+            let is_day = matches!(written, WrittenTime::Day(_));
+            (is_day || !has_date || !is_time_of_day(row[position])).then_some(written)
+        };
         let best = |column| {
             let ranked = header.find_all(column).filter_map(|position| match time_at(position)? {
                 WrittenTime::Utc(_) => Some((0, position)),
@@ -293,6 +307,7 @@ impl Columns {
         if let Some(position) = found.filter(|_| found != named && found != other) {
             self.guesses.push(format!("`{}` is the time, by its values", self.reference(position)));
         }
+        self.has_short_dates = found.is_some_and(is_short_date);
         self.set(Column::Time, found.or_else(|| header.find(Column::Time)));
     }
 

@@ -10,7 +10,7 @@ use super::layout::{Column, Layout, Publisher};
 use super::number::{DecimalMark, is_missing};
 use super::records::shown;
 use super::table::{Shape, Table};
-use super::yahoo;
+use super::{short_dates, yahoo};
 use crate::date::{DateOrder, WrittenTime};
 use crate::input::Input;
 use crate::interval::Interval;
@@ -32,11 +32,14 @@ pub(super) fn infer(input: &Input, shape: &mut Shape, options: &Options) -> Resu
         shape.conventions.zone =
             options.timezone.clone().filter(|_| shape.columns.layout != Layout::Bands);
     }
-    let mut table = Table::open(input, shape.clone())?;
-    let spelling = Spelling::of(&mut table, options.date_order);
+    let mut date_order = options.date_order;
+    if date_order.is_none() && shape.columns.has_short_dates {
+        date_order = Some(short_dates::order(Table::open(input, shape.clone())?)?);
+    }
+    let spelling = Spelling::of(&mut Table::open(input, shape.clone())?, date_order);
     shape.conventions.decimal_mark = spelling.decimal_mark;
     shape.conventions.has_fixed_prices = spelling.has_fixed_prices;
-    shape.conventions.date_order = options.date_order.map_or_else(|| spelling.date_order(), Ok)?;
+    shape.conventions.date_order = spelling.date_order()?;
     shape.conventions.is_utc_assumed = spelling.has_local_times
         && options.timezone.is_none()
         && shape.columns.layout != Layout::Bands;
@@ -82,7 +85,9 @@ impl Spelling {
         let column = if table.has(Column::Time) { Column::Time } else { Column::CloseTime };
         let [day_first, month_first] = [DateOrder::DayFirst, DateOrder::MonthFirst]
             .map(|order| table.written_time(column, order));
-        self.has_local_times |= matches!(day_first.or(month_first), Some(WrittenTime::Local(_)));
+        let written =
+            day_first.or(month_first).or_else(|| table.written_time(column, self.date_order?));
+        self.has_local_times |= matches!(written, Some(WrittenTime::Local(_)));
         match (day_first, month_first) {
             (Some(_), None) => self.date_order = self.date_order.or(Some(DateOrder::DayFirst)),
             (None, Some(_)) => self.date_order = self.date_order.or(Some(DateOrder::MonthFirst)),

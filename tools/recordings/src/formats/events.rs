@@ -135,12 +135,12 @@ impl TableReader {
         self.table.lacks_price_at(self.table.shape.columns.position(column))
     }
 
-    /// Programs fill the times at which a market was closed with empty cells, NaN or zeros.
+    /// Programs fill the times at which a market was closed with empty cells, NaN or zeros. Some keep the last close.
     fn lacks_prices(&self) -> bool {
         match (self.table.shape.columns.layout, self.table.shape.columns.publisher) {
             (Layout::Candles, _) => {
                 Column::OHLC.iter().any(|it| self.lacks(*it))
-                    || Column::OHLC.iter().all(|it| is_zero(self.table.cell(*it)))
+                    || [Column::Open, Column::High, Column::Low].iter().all(|column| is_zero(self.table.cell(*column)))
                     // Yahoo has no opens for the early years of an index.
                     || (self.table.shape.conventions.is_from_yahoo && is_zero(self.table.cell(Column::Open)))
             }

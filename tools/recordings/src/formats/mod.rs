@@ -31,6 +31,7 @@ mod proposal;
 mod records;
 pub(crate) mod row;
 mod sample;
+mod short_dates;
 mod sides;
 pub(crate) mod statement;
 mod table;

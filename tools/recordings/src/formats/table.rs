@@ -1,5 +1,7 @@
 //! The one reader of tables. It gives access to the cells of a row by their meaning, as times and numbers.
 
+use std::borrow::Cow;
+
 use anyhow::{Context, Result, anyhow, ensure};
 use csv::ByteRecord;
 use protocol::{DAY_NS, HOUR_NS, MILLISECOND_NS};
@@ -182,7 +184,7 @@ impl Table {
             (Some(WrittenTime::Local(time) | WrittenTime::Day(time)), Some(zone)) => zone.utc(time),
             (written, _) => written.map(|it| [it.as_utc(); 2]),
         };
-        let is_date_valid = || date::parse(self.cell(column), *date_order).is_some();
+        let is_date_valid = || date::parse(&self.time_cell(column), *date_order).is_some();
         let is_clock_wrong = times.is_none() && self.has(Column::TimeOfDay) && is_date_valid();
         self.read(if is_clock_wrong { Column::TimeOfDay } else { column }, |_| {
             let times = times.context(NOT_A_TIME)?;
@@ -195,7 +197,7 @@ impl Table {
     }
 
     pub(super) fn written_time(&self, column: Column, order: DateOrder) -> Option<WrittenTime> {
-        let cell = self.cell(column);
+        let cell = &*self.time_cell(column);
         if column == Column::Time && self.has(Column::TimeOfDay) {
             return date::parse_apart(cell, self.cell(Column::TimeOfDay), order);
         }
@@ -210,5 +212,13 @@ impl Table {
                 .ok()
                 .map(WrittenTime::Utc)
         })
+    }
+
+    fn time_cell(&self, column: Column) -> Cow<'_, [u8]> {
+        let cell = self.cell(column);
+        if column == Column::Time && self.shape.columns.has_short_dates {
+            return date::with_slashes(cell).map_or(Cow::Borrowed(cell), Cow::Owned);
+        }
+        Cow::Borrowed(cell)
     }
 }
