@@ -86,8 +86,13 @@ pub fn fit_to_sessions(
             let symbol = Escaped(&recording.listings()[index].symbol);
             bail!("{symbol}: {}", other_hours(fit, configured[index].is_some()));
         }
+        let fits = recording.date_candles(fits, dated_by)?;
         describe(recording, &fits);
         recording.set_sessions(fits, dated_by)?;
+    } else if dated_by.is_some() {
+        bail!(
+            "only the candles of stocks follow --dated-by: add --stocks or --hours, or leave it out"
+        );
     }
     let mut always_open = configured.iter().flatten().filter(|own| own.calendar.is_none());
     if let Some(first) = always_open.next().filter(|_| usual.is_some()) {

@@ -55,7 +55,7 @@ pub struct Markets {
     /// Play the recording as stocks with these hours, as in Asia/Tokyo,09:00-11:30,12:30-15:30
     #[arg(long, value_name = "ZONE,OPEN-CLOSE,…", requires = "market", conflicts_with = "futures")]
     pub hours: Option<TradingHours>,
-    /// Whether a stock's weeks or months are dated by their first or their last day; default: as their dates show
+    /// Whether a stock's candles are dated by their first or their last day or moment; default: as their dates show
     #[arg(long, value_name = "first|last", requires = "market")]
     pub dated_by: Option<recordings::DatedBy>,
     #[command(flatten)]

@@ -12,6 +12,7 @@ from stock_tables import DAYS, FUNDS, NEW_YORK, PLAY_ALL, candles, convert, hold
 from support.lockstep import Rejected, backtest
 
 BERLIN = ["--hours", "Europe/Berlin,09:00-17:30"]
+SHANGHAI = ["--hours", "Asia/Shanghai,09:30-11:30,13:00-15:00"]
 
 
 def numbered(times):
@@ -116,6 +117,23 @@ def test_a_week_plays_in_its_own_period_or_needs_a_flag(binary, tmp_path, offset
     assert opens(binary, path, "--stocks", *flags, interval="1w") == dict(numbered(MONDAYS))
 
 
+@pytest.mark.parametrize(
+    "offsets, flags, first",
+    [
+        ([0, -3, *[0] * 7], [], -6),
+        ([0] * 9, ["--dated-by", "last"], -6),
+        ([0, 0, 4, *[0] * 6], [], 0),
+    ],
+    ids=["a holiday ends a week on Friday", "the flag says so", "holidays begin a week on Friday"],
+)
+def test_a_monday_can_end_its_week(binary, tmp_path, offsets, flags, first):
+    dates = [monday + timedelta(days=offset) for monday, offset in zip(MONDAYS, offsets, strict=True)]
+    days = opens(binary, write(tmp_path, numbered(dates)), "--stocks", *flags)
+    for monday, price in numbered(MONDAYS):
+        week = [monday + timedelta(days=first + number) for number in range(7)]
+        assert {days[day] for day in week if day in days} == {price}
+
+
 def test_months_from_the_tenth_need_a_flag(binary, tmp_path):
     path = write(tmp_path, numbered(month.replace(day=10) for month in MONTHS))
     assert "the month that begins on that day" in refusal(binary, path, "--stocks")
@@ -167,8 +185,100 @@ def test_the_last_row_of_a_day_gives_the_official_close(binary, tmp_path, is_tra
 def test_a_row_at_the_beginning_of_a_lunch_break_is_played(binary, tmp_path):
     minutes = [*range(585, 691, 15), *range(795, 901, 15)]
     rows = [(local(day, minute, "Asia/Shanghai"), 60 if minute == 690 else 50) for day in DAYS for minute in minutes]
-    with backtest(binary, write(tmp_path, rows), "--hours", "Asia/Shanghai,09:30-11:30,13:00-15:00") as test:
-        assert candles(test) == {day: [50, 60, 50, 50] for day in DAYS}
+    for dated_by in ["first", "last"]:
+        with backtest(binary, write(tmp_path, rows), *SHANGHAI, "--dated-by", dated_by) as test:
+            assert candles(test) == {day: [50, 60, 50, 50] for day in DAYS}
+
+
+def closes_by_end(test, symbol="ACMEUSD"):
+    """The close of each half hour, by the time at which it ends."""
+    test.run("end")
+    rows = test.get("klines", symbol=symbol, interval="30m", limit=1000)
+    return {row[6] + 1: Decimal(row[4]) for row in rows}
+
+
+def moving(times):
+    """Each close is 2 above its open, and 1 below the next open."""
+    return [(time, 100 + 3 * number) for number, time in enumerate(times)]
+
+
+def write_moving(folder, rows, name="ACME"):
+    path = folder / f"{name}.csv"
+    lines = [f"{time},{price},{price + 2},{price},{price + 2},9000" for time, price in rows]
+    path.write_text("\n".join(["time,open,high,low,close,volume", *lines]))
+    return path
+
+
+ENDS = {
+    "half hours": (NEW_YORK, ["--stocks"], range(600, 961, 30)),
+    "the first hour is short": (NEW_YORK, ["--stocks"], range(600, 961, 60)),
+    "the last hour is short": (NEW_YORK, ["--stocks"], [*range(630, 931, 60), 960]),
+    "hours around a break": ("Asia/Shanghai", SHANGHAI, [630, 690, 840, 900]),
+    "with the opening auction": ("Asia/Shanghai", SHANGHAI, [*range(570, 691, 30), *range(810, 901, 30)]),
+}
+
+
+@pytest.mark.parametrize("is_converted", [False, True])
+@pytest.mark.parametrize("zone, flags, minutes", ENDS.values(), ids=ENDS)
+def test_candles_that_are_dated_by_their_end_close_at_that_time(binary, tmp_path, zone, flags, minutes, is_converted):
+    rows = moving([local(day, minute, zone) for day in DAYS for minute in minutes])
+    path = write_moving(tmp_path, [(time.replace(tzinfo=None), price) for time, price in rows])
+    path = convert(binary, path) if is_converted else path
+    assert "`--dated-by last`" in refusal(binary, path, *flags)
+    with backtest(binary, path, *flags, "--dated-by", "last") as test:
+        closes = closes_by_end(test)
+        days = candles(test)
+    for time, price in rows:
+        assert time.hour == 9 or closes[ms(time)] == price + 2
+    assert [prices[0] for prices in days.values()] == [price for _, price in rows[:: len(minutes)]]
+
+
+def test_only_candles_that_can_be_dated_by_their_end_follow_the_flag(binary, tmp_path):
+    starts = moving([local(day, minute) for day in DAYS for minute in range(570, 960, 30)])
+    ends = [(time + timedelta(minutes=30), price) for time, price in starts]
+    paths = write_moving(tmp_path, starts), write_moving(tmp_path, ends, "BOLT")
+    with backtest(binary, *paths, "--stocks", "--dated-by", "last") as test:
+        assert closes_by_end(test) == closes_by_end(test, "BOLTUSD")
+    assert "add --stocks" in refusal(binary, paths[1], "--dated-by", "last")
+
+
+def test_an_hour_lasts_an_hour_although_the_first_of_a_day_is_shorter(binary, tmp_path):
+    rows = moving([local(day, minute) for day in DAYS for minute in [570, *range(600, 960, 60)]])
+    with backtest(binary, write_moving(tmp_path, rows), "--stocks") as test:
+        test.run(ms(local(DAYS[0], 631)))
+        [*_, half_hour, _] = test.get("klines", symbol="ACMEUSD", interval="30m")
+    assert 0 < Decimal(half_hour[5]) < 9000
+
+
+def write_finam(folder, times, form):
+    path = folder / "ACME.csv"
+    lines = [f"ACME;D;{time:{form}};{time:%H%M%S};{price};{price};{price};{price};9000" for time, price in times]
+    path.write_text("\n".join(["<TICKER>;<PER>;<DATE>;<TIME>;<OPEN>;<HIGH>;<LOW>;<CLOSE>;<VOL>", *lines]))
+    return path
+
+
+@pytest.mark.parametrize("minutes", [[0], range(570, 960, 30)], ids=["days", "half hours"])
+@pytest.mark.parametrize("form, order", [("%y%m%d", "ymd"), ("%d%m%y", "dmy")])
+def test_dates_of_six_digits_have_the_one_order_that_sorts_them(binary, tmp_path, form, order, minutes):
+    def saved(days):
+        return write_finam(tmp_path, [(local(day, minute), price) for day, price in days for minute in minutes], form)
+
+    days = numbered(date(2023, 1, 23) + timedelta(days=number) for number in range(19) if number % 7 < 5)
+    assert opens(binary, saved(days), "--stocks") == dict(days)
+    assert opens(binary, saved(days[::-1]), "--stocks") == dict(days)
+    assert "--date-order ymd" in refusal(binary, saved(days[:5]), "--stocks")
+    assert opens(binary, saved(days[:5]), "--stocks", "--date-order", order) == dict(days[:5])
+
+
+def test_years_with_their_months_are_not_taken_for_days(binary, tmp_path):
+    months = [date(year, month, 1) for year in (2010, 2011) for month in range(1, 13)]
+    assert "six digits" in refusal(binary, write_finam(tmp_path, numbered(months), "%Y%m"), "--stocks")
+
+
+def test_a_halted_day_that_has_only_the_last_close_is_closed(binary, tmp_path):
+    path = write(tmp_path, [(day, 50) for day in DAYS])
+    path.write_text(path.read_text().replace(f"{DAYS[4]},50,50,50,50,9000", f"{DAYS[4]},0,0,0,50,0"))
+    assert list(opens(binary, path, "--stocks")) == DAYS[:4] + DAYS[5:]
 
 
 @pytest.mark.parametrize(

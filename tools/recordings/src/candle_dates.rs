@@ -1,13 +1,12 @@
-//! The dates that a stock's daily, weekly and monthly candles stand for.
+//! The dates and the times that a stock's candles stand for.
 
-use std::cmp::Ordering;
 use std::ops::{Range, RangeInclusive};
 use std::str::FromStr;
 
 use anyhow::{Result, bail};
 use protocol::calendar::TradingCalendar;
 use protocol::date::{day_of_month, day_text, month_of_day, weekday};
-use protocol::{DAY_NS, HOUR_NS, InstrumentStatus, SECOND_NS, Stamp};
+use protocol::{DAY_NS, HOUR_NS, InstrumentStatus, MILLISECOND_NS, SECOND_NS, Stamp};
 
 use crate::trading_days::{local_time, opens_on_weekday};
 
@@ -18,7 +17,7 @@ const OFFSET_NS_MAX: u64 = 14 * HOUR_NS;
 const WEEK_DAYS: u32 = 7;
 const MONTH_DAYS: RangeInclusive<u32> = 28..=31;
 
-/// Which day of a week or a month its row has.
+/// Which day of a week or a month its row has, or which end of a candle of less than a day.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum DatedBy {
     First,
@@ -106,7 +105,8 @@ impl Dating<'_> {
         readings.into_iter().min_by_key(on_weekends).unwrap_or_default()
     }
 
-    /// A holiday makes the first day of a week later, and its last day earlier.
+    /// A holiday makes the first day of a week later, and its last day earlier. Read the other way, two rows
+    /// then share a week.
     fn place_weeks(&self, weeks: &mut [Period]) -> Result<()> {
         const MONDAY: u32 = 0;
         let weekday_of = |date: u32| weekday(date.into()) as u32;
@@ -114,16 +114,7 @@ impl Dating<'_> {
         let count = |weekday: &u32| weekdays.iter().filter(|own| *own == weekday).count();
         let usual = (0..WEEK_DAYS).rev().max_by_key(count).unwrap_or(MONDAY);
         let since_usual = |weekday: u32| (weekday + WEEK_DAYS - usual) % WEEK_DAYS;
-        let later = weekdays.iter().filter(|own| (1..=3).contains(&since_usual(**own))).count();
-        let earlier = weekdays.iter().filter(|own| since_usual(**own) > 3).count();
-        let shown = match later.cmp(&earlier) {
-            _ if usual == MONDAY => Some(DatedBy::First),
-            Ordering::Greater => Some(DatedBy::First),
-            Ordering::Less => Some(DatedBy::Last),
-            Ordering::Equal => None,
-        };
-        let dated_by = self.decide(shown, "week", weeks)?;
-        place(weeks, dated_by, |date| {
+        let week_of = |date: u32, dated_by: DatedBy| {
             let since = since_usual(weekday_of(date));
             let first = match dated_by {
                 DatedBy::First => date.saturating_sub(since),
@@ -132,7 +123,21 @@ impl Dating<'_> {
                 }
             };
             first..=first + WEEK_DAYS - 1
-        });
+        };
+        // Yahoo gives the day of the download a row of its own.
+        let finished = &weeks[..weeks.len() - 1];
+        let fits = |dated_by: DatedBy| {
+            let mut pairs = finished.array_windows();
+            pairs.all(|[week, next]| !week_of(week.first, dated_by).contains(&next.first))
+        };
+        let shown = match (fits(DatedBy::First), fits(DatedBy::Last)) {
+            (true, false) => Some(DatedBy::First),
+            (false, true) => Some(DatedBy::Last),
+            (true, true) if usual == MONDAY => Some(DatedBy::First),
+            _ => None,
+        };
+        let dated_by = self.decide(shown, "week", weeks)?;
+        place(weeks, dated_by, |date| week_of(date, dated_by));
         Ok(())
     }
 
@@ -172,6 +177,38 @@ impl Dating<'_> {
              `--dated-by first` or `--dated-by last`",
             day_text(whole(rows)[0].first.into())
         )
+    }
+}
+
+/// Finds the times of one listing's candles of less than a day, if those are dated by their end.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct EndDating {
+    /// The recorded times of the last such candle.
+    previous: Option<Range<Stamp>>,
+}
+
+impl EndDating {
+    /// Takes the first and the last recorded time of each update in turn, and returns those that it stands for.
+    pub(crate) fn times(
+        &mut self,
+        calendar: &TradingCalendar,
+        recorded: Range<Stamp>,
+    ) -> Range<Stamp> {
+        let end = recorded.start;
+        if recorded.is_empty() || is_daily_or_longer(end, recorded.end) {
+            return recorded;
+        }
+        let previous = self.previous.replace(recorded.clone());
+        let previous = previous
+            .filter(|previous| calendar.local_date(previous.start) == calendar.local_date(end));
+        let last = Stamp(end.0.saturating_sub(MILLISECOND_NS));
+        match previous {
+            // A day's last candle may be shorter than the others.
+            Some(previous) if previous.end >= last => previous.start..last,
+            // A day's first row, at the open, is the opening auction. It joins the candle that follows.
+            None if calendar.is_trading_at(end) && !calendar.is_trading_at(last) => recorded,
+            _ => Stamp(last.0.saturating_sub(recorded.end.0 - end.0))..last,
+        }
     }
 }
 

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::iter::Fuse;
+use std::ops::Range;
 
 use anyhow::{Error, Result};
 use feed::update::{Change, Detail, Listing, MarketUpdate, VOLUME_MAX};
@@ -9,7 +10,6 @@ use protocol::{DAY_NS, MILLISECOND_NS, SECOND_NS, Stamp};
 
 use crate::candle_dates::{DAILY_NS_MIN, is_daily_or_longer};
 use crate::part::UpdateIterator;
-use crate::session_fit::last_time;
 use crate::sessions::Sessions;
 
 /// The most updates that wait to be sorted.
@@ -47,7 +47,7 @@ impl InSessions {
             recorded: recorded.fuse(),
             sessions,
             earlier_max_ns: longest_ns
-                + if longest_ns >= DAILY_NS_MIN { DAY_NS } else { SECOND_NS },
+                + if longest_ns >= DAILY_NS_MIN { DAY_NS } else { longest_ns + SECOND_NS },
             waiting: BTreeMap::new(),
             read: 0,
             read_until: Stamp(0),
@@ -59,20 +59,22 @@ impl InSessions {
         self.read += 1;
         self.read_until = update.time;
         if let Some(sessions) = &mut self.sessions[update.listing] {
-            let mut open = update.time;
-            let mut until = last_time(&update);
-            let close = sessions.official_close(open).filter(|_| !is_daily_or_longer(open, until));
+            let Range { start: mut open, end: mut until } = sessions.times_of(&update);
+            let is_intraday = !is_daily_or_longer(open, until);
+            let close = sessions.official_close(open).filter(|_| is_intraday);
             if let Some(close) = close {
                 // The closing auction trades at the session's last price, so the row must end the session.
                 let length_ns = if until > open { until.0 - open.0 + MILLISECOND_NS } else { 1 };
                 open = Stamp(close.0 - length_ns);
                 until = Stamp(close.0 - MILLISECOND_NS).max(open);
+            }
+            let Some((first, last)) = sessions.place(open, until) else { return };
+            if close.is_some() || (is_intraday && sessions.may_have_opening_row(first)) {
                 let mut earlier = self.waiting.range_mut((open, 0)..).map(|(_, earlier)| earlier);
                 if earlier.any(|earlier| extend_candle(earlier, &update)) {
                     return;
                 }
             }
-            let Some((first, last)) = sessions.place(open, until) else { return };
             update.time = first;
             if let Some(Change::Candle(candle)) = update.changes.last_mut() {
                 candle.until = last;

@@ -136,7 +136,33 @@ impl Recording {
         &self,
         calendars: &[Option<Arc<TradingCalendar>>],
     ) -> Result<Vec<Option<SessionFit>>> {
-        let mut fits = Vec::from_iter(calendars.iter().map(|own| own.clone().map(SessionFit::new)));
+        self.follow(calendars.iter().map(|own| own.clone().map(SessionFit::new)).collect())
+    }
+
+    /// Compares the listings again if their candles are dated by their end. The rows alone cannot show that: a stock
+    /// that opens late and has a row for its official close looks the same.
+    pub fn date_candles(
+        &self,
+        fits: Vec<Option<SessionFit>>,
+        dated_by: Option<DatedBy>,
+    ) -> Result<Vec<Option<SessionFit>>> {
+        if dated_by == Some(DatedBy::Last) {
+            return self.follow(
+                fits.into_iter().map(|fit| fit.map(SessionFit::with_end_dating)).collect(),
+            );
+        }
+        for (listing, fit) in self.listings.iter().zip(&fits) {
+            ensure!(
+                dated_by.is_some() || !fit.as_ref().is_some_and(SessionFit::suggests_end_dating),
+                "{}: a session has a candle at its end, but none at its beginning: give `--dated-by last` if the time \
+                 of a candle is its end, or `--dated-by first` if it is its start",
+                Escaped(&listing.symbol)
+            );
+        }
+        Ok(fits)
+    }
+
+    fn follow(&self, mut fits: Vec<Option<SessionFit>>) -> Result<Vec<Option<SessionFit>>> {
         let mut progress = Progress::new("finding the sessions", true);
         // Damage ends this where it will end the replay.
         let updates = MergedUpdates::new(self.lanes(Stamp(0), None)?, self.listings.len());

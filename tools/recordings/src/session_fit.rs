@@ -8,7 +8,7 @@ use feed::update::{Change, MarketUpdate};
 use protocol::calendar::TradingCalendar;
 use protocol::{MILLISECOND_NS, MINUTE_NS, SECOND_NS, Stamp};
 
-use crate::candle_dates::is_daily_or_longer;
+use crate::candle_dates::{EndDating, is_daily_or_longer};
 use crate::trading_days::sessions_on;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -29,6 +29,12 @@ pub struct SessionFit {
     pub(crate) long_candles: Vec<Range<Stamp>>,
     /// The time of the last row in a session.
     pub(crate) last: Option<Range<Stamp>>,
+    /// `None` unless its candles are dated by their end.
+    pub(crate) end_dating: Option<EndDating>,
+    /// The sessions, by their number within a day, that have had a candle whose recorded time covers their beginning,
+    /// and those with one that begins at their end or just after it.
+    opened_sessions: BTreeSet<usize>,
+    overrun_sessions: BTreeSet<usize>,
     /// Some row lies before its day's open, or after its close.
     has_extended_hours: bool,
     /// Some row lies at its day's open or before it, and likewise for the close.
@@ -52,6 +58,9 @@ impl SessionFit {
             official_closes: BTreeSet::new(),
             long_candles: Vec::new(),
             last: None,
+            end_dating: None,
+            opened_sessions: BTreeSet::new(),
+            overrun_sessions: BTreeSet::new(),
             has_extended_hours: false,
             reaches_open: false,
             reaches_close: false,
@@ -72,9 +81,27 @@ impl SessionFit {
             && !(self.reaches_open && self.reaches_close)
     }
 
+    /// Whether a session of the day has had a candle at its end, but never one at its beginning.
+    pub(crate) fn suggests_end_dating(&self) -> bool {
+        !self.overrun_sessions.is_subset(&self.opened_sessions)
+    }
+
+    /// An empty fit, for which candles are dated by their end unless those so far have shown the opposite.
+    pub(crate) fn with_end_dating(self) -> SessionFit {
+        let is_dated_by_start =
+            self.overrun_sessions.is_empty() && !self.opened_sessions.is_empty();
+        SessionFit {
+            end_dating: (!is_dated_by_start).then(EndDating::default),
+            ..SessionFit::new(self.calendar)
+        }
+    }
+
     pub(crate) fn follow(&mut self, update: &MarketUpdate) {
-        let open = update.time;
-        let until = last_time(update);
+        let mut times = update.time..last_time(update);
+        if let Some(dating) = &mut self.end_dating {
+            times = dating.times(&self.calendar, times);
+        }
+        let Range { start: open, end: until } = times;
         if is_daily_or_longer(open, until) {
             self.long_candles.push(open..until);
             return;
@@ -90,6 +117,7 @@ impl SessionFit {
             self.outside += 1;
             return;
         };
+        self.follow_edges(open, until);
         // Some sources give a candle the time of its end.
         let length_ns = (until.0 - open.0 + MILLISECOND_NS).max(MINUTE_NS);
         self.reaches_open |= open.0 <= hours.start.0 + length_ns;
@@ -111,6 +139,17 @@ impl SessionFit {
             None => {
                 self.outside += at_close + 1;
                 self.has_extended_hours |= !hours.contains(&open);
+            }
+        }
+    }
+
+    fn follow_edges(&mut self, open: Stamp, until: Stamp) {
+        for (number, session) in self.sessions.iter().enumerate().filter(|_| open < until) {
+            if (open..=until).contains(&session.start) {
+                self.opened_sessions.insert(number);
+            }
+            if (session.end.0..=session.end.0 + (until.0 - open.0)).contains(&open.0) {
+                self.overrun_sessions.insert(number);
             }
         }
     }

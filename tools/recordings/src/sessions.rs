@@ -11,8 +11,8 @@ use feed::update::{Change, Listing, MarketUpdate};
 use protocol::calendar::TradingCalendar;
 use protocol::{InstrumentStatus, MILLISECOND_NS, MINUTE_NS, Quantity, Stamp};
 
-use crate::candle_dates::{DatedBy, Dating, Period, is_daily_or_longer};
-use crate::session_fit::{SessionFit, is_at_close};
+use crate::candle_dates::{DatedBy, Dating, EndDating, Period, is_daily_or_longer};
+use crate::session_fit::{SessionFit, is_at_close, last_time};
 use crate::trading_days::{TradingDays, midnight};
 
 /// The last trade of a thin stock may come this long before the close.
@@ -26,6 +26,7 @@ pub struct Sessions {
     /// Its daily and longer candles, in the recorded order.
     periods: Arc<[Period]>,
     official_closes: Arc<BTreeSet<Stamp>>,
+    end_dating: Option<EndDating>,
     /// The last time that is played.
     pub(crate) last: Option<Stamp>,
     /// The session that was looked up last, and the time from which it is the next one.
@@ -74,6 +75,7 @@ impl Sessions {
             usual: fit.calendar,
             periods: periods.into(),
             official_closes: Arc::new(fit.official_closes),
+            end_dating: fit.end_dating.is_some().then(EndDating::default),
             last: None,
             known: Stamp(0)..Stamp(0),
             known_from: Stamp(0),
@@ -82,6 +84,20 @@ impl Sessions {
         let ends = last_rows.filter_map(|row| Some(sessions.place(row.start, row.end)?.1));
         sessions.last = ends.max();
         sessions
+    }
+
+    /// The first and the last time that an update stands for. Call it for each in turn.
+    pub(crate) fn times_of(&mut self, update: &MarketUpdate) -> Range<Stamp> {
+        let recorded = update.time..last_time(update);
+        match &mut self.end_dating {
+            Some(dating) => dating.times(&self.usual, recorded),
+            None => recorded,
+        }
+    }
+
+    /// Whether a row of the opening auction may have the time that [`Sessions::place`] has just returned.
+    pub(crate) fn may_have_opening_row(&self, time: Stamp) -> bool {
+        self.end_dating.is_some() && time == self.known.start
     }
 
     /// The first and the last time at which the data of this time is played. `None` if it is left out.
