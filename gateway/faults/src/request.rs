@@ -7,7 +7,7 @@ use binance_api::params::Params;
 use binance_api::request::deadline;
 use gateway_core::error::ApiError;
 use gateway_core::json::Json;
-use gateway_core::request_log::{self, FinishedRequest, joined};
+use gateway_core::request_log::{self, Entry, RawParams, RawText, joined};
 use gateway_core::state::OrderState;
 use gateway_core::state::limits::{ClientId, PeerId, RateLimitUsage};
 use gateway_core::state::stale::RequestFaults;
@@ -347,18 +347,16 @@ impl Request {
             None => details.effect.clone(),
         };
         let has_status = self.client.via != Via::Fix;
-        log.add_finished(&FinishedRequest {
-            via: request_log::Via::Fault,
-            name: &self.method,
-            account: self.account.as_deref(),
-            params: &self.params,
+        log.add(Entry {
+            account: self.account.clone(),
+            params: RawParams::Joined(RawText::new(&self.params)),
             status: injected.filter(|_| has_status).map_or(0, Injected::status),
             code: match injected {
                 Some(Injected::Api(error)) => Some(error.code),
                 _ => None,
             },
-            is_rejected: false,
-            response: &effect,
+            response: RawText::new(&effect),
+            ..Entry::new(request_log::Via::Fault, &self.method)
         });
     }
 

@@ -28,11 +28,11 @@ protocol::text_enum! {
     }
 }
 
-/// A client's text, which may have secrets. Only [`RawText::shown`] gives it back.
-pub(super) struct RawText<const LENGTH_MAX: usize>(String);
+/// A client's text, which may have secrets. Only `shown` gives it back.
+pub struct RawText<const LENGTH_MAX: usize>(String);
 
 impl<const LENGTH_MAX: usize> RawText<LENGTH_MAX> {
-    pub(super) fn new(text: &str) -> Self {
+    pub fn new(text: &str) -> Self {
         // One more character tells `shown` that the text went on.
         RawText(first_characters(text, LENGTH_MAX + SECRET_LENGTH_MAX + 1).to_owned())
     }
@@ -56,9 +56,13 @@ pub struct Unparsed<'a> {
     pub params_of: fn(&str) -> String,
 }
 
-pub(super) enum RawParams {
+pub enum RawParams {
+    /// They are [`joined`].
     Joined(RawText<PARAMS_LENGTH_MAX>),
-    Unparsed { text: String, params_of: fn(&str) -> String },
+    Unparsed {
+        text: String,
+        params_of: fn(&str) -> String,
+    },
 }
 
 impl RawParams {
@@ -88,24 +92,25 @@ impl fmt::Debug for RawParams {
     }
 }
 
+/// A request of any protocol, with what its client got.
 #[derive(Debug)]
-pub(super) struct Entry {
-    pub(super) via: Via,
-    pub(super) account: Option<String>,
-    pub(super) request: RawText<NAME_LENGTH_MAX>,
-    pub(super) params: RawParams,
+pub struct Entry {
+    pub via: Via,
+    pub account: Option<String>,
+    pub request: RawText<NAME_LENGTH_MAX>,
+    pub params: RawParams,
     /// 0 for what is no response.
-    pub(super) status: u16,
-    pub(super) code: Option<i32>,
-    pub(super) response: RawText<RESPONSE_LENGTH_MAX>,
+    pub status: u16,
+    pub code: Option<i32>,
+    pub response: RawText<RESPONSE_LENGTH_MAX>,
     /// It is a subscription to a stream that can never send.
-    pub(super) is_silent: bool,
+    pub is_silent: bool,
     /// It is a FIX request that was rejected, with or without a code.
-    pub(super) is_rejected: bool,
+    pub is_rejected: bool,
 }
 
 impl Entry {
-    pub(super) fn new(via: Via, request: &str) -> Entry {
+    pub fn new(via: Via, request: &str) -> Entry {
         Entry {
             via,
             account: None,

@@ -29,8 +29,8 @@ use crate::secret_filter::HIDDEN;
 use crate::state::Views;
 use advice::Rejected;
 pub use advice::{NOTIONAL_ADVICE, Silence};
-use entry::{Entry, NAME_LENGTH_MAX, RESPONSE_LENGTH_MAX, RawParams, RawText, is_secret, shown};
-pub use entry::{Unparsed, Via, joined};
+pub use entry::{Entry, RawParams, RawText, Unparsed, Via, joined};
+use entry::{NAME_LENGTH_MAX, RESPONSE_LENGTH_MAX, is_secret, shown};
 use fills::Knowledge;
 use flags::StartFlags;
 use history::Wanted;
@@ -54,21 +54,6 @@ pub struct Received<'a> {
     pub unparsed: Option<Unparsed<'a>>,
     /// A fault rule keeps the response from the client, and adds the entry itself.
     pub is_faulted: bool,
-}
-
-/// A request of FIX, or one that a fault rule has answered, with what its client got. It counts for no problem.
-pub struct FinishedRequest<'a> {
-    pub via: Via,
-    pub name: &'a str,
-    pub account: Option<&'a str>,
-    /// They are [`joined`].
-    pub params: &'a str,
-    /// The status that the client got; 0 if it got none.
-    pub status: u16,
-    pub code: Option<i32>,
-    /// For FIX, where not each rejection has a code.
-    pub is_rejected: bool,
-    pub response: &'a str,
 }
 
 /// A request that waits for its response.
@@ -230,16 +215,9 @@ impl RequestLog {
         self.state.lock().knowledge.listen(account);
     }
 
-    pub fn add_finished(&self, request: &FinishedRequest<'_>) {
-        self.state.lock().add(Entry {
-            account: request.account.map(str::to_owned),
-            params: RawParams::Joined(RawText::new(request.params)),
-            status: request.status,
-            code: request.code,
-            response: RawText::new(request.response),
-            is_rejected: request.is_rejected,
-            ..Entry::new(request.via, request.name)
-        });
+    /// Adds a request of FIX, or one that a fault rule has answered. It counts for no problem.
+    pub fn add(&self, entry: Entry) {
+        self.state.lock().add(entry);
     }
 
     /// Writes the entries after this number, and how many of them are no longer kept.

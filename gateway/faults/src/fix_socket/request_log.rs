@@ -6,7 +6,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use fix::{Message, msg_type, tag, write_integer};
-use gateway_core::request_log::{FinishedRequest, RequestLog, Via};
+use gateway_core::request_log::{Entry, RawParams, RawText, RequestLog, Via};
 use gateway_core::secret_filter::HIDDEN;
 use gateway_core::state::OrderCore;
 
@@ -152,15 +152,13 @@ impl FixRequestLog {
             return;
         }
         let name = pending.map(|pending| name_of(&pending.request.msg_type));
-        log.add_finished(&FinishedRequest {
-            via: Via::Fix,
-            name: name.as_deref().unwrap_or("session"),
-            account: self.account.as_deref(),
-            params: pending.map_or("", |pending| &pending.fields),
-            status: 0,
+        log.add(Entry {
+            account: self.account.clone(),
+            params: RawParams::Joined(RawText::new(pending.map_or("", |pending| &pending.fields))),
             code: rejection.and_then(|rejection| rejection.code),
             is_rejected: rejection.is_some(),
-            response,
+            response: RawText::new(response),
+            ..Entry::new(Via::Fix, name.as_deref().unwrap_or("session"))
         });
     }
 }
