@@ -16,6 +16,7 @@ pub mod gateway;
 pub mod json;
 pub mod latency;
 pub mod mirror;
+pub mod numbered;
 pub mod options;
 pub mod price_source;
 pub mod request_log;

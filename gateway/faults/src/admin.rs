@@ -155,8 +155,7 @@ async fn hits(faults: &Faults, name: &str, query: &str) -> Result<String, ApiErr
     let newer = || {
         let rules = faults.state.rules();
         let hits = &rules.get(name).ok_or_else(|| not_found("rule", "faults"))?.hits;
-        let hits: Vec<&str> =
-            hits.iter().filter(|it| it.0 > after).map(|it| it.1.as_str()).collect();
+        let hits = Vec::from_iter(hits.after(after).map(String::as_str));
         Ok(format!("[{}]", hits.join(",")))
     };
     let first_hit = async {

@@ -1,8 +1,7 @@
 //! Lanes: extra ports that each stand for one client's address, and the record of their traffic.
 
-use std::collections::VecDeque;
-
 use gateway_core::json::{Json, TimeUnit};
+use gateway_core::numbered::NumberedList;
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
@@ -77,17 +76,15 @@ pub(crate) struct Record {
 
 #[derive(Debug, Default)]
 struct Entries {
-    kept: VecDeque<String>,
+    list: NumberedList<String, ENTRIES_MAX>,
     bytes: usize,
-    /// The number of entries before the first that is kept.
-    dropped: u64,
 }
 
 impl Record {
     /// Adds an entry and returns its number, from 1.
     pub(crate) fn add(&self, connection: u64, kind: &str, fields: impl FnOnce(&mut Json)) -> u64 {
         let mut entries = self.entries.lock();
-        let number = entries.dropped + entries.kept.len() as u64 + 1;
+        let number = entries.list.newest() + 1;
         let entry = Json::of(TimeUnit::Millisecond, |json| {
             json.number_field("number", number);
             json.number_field("time", now_ms());
@@ -96,10 +93,9 @@ impl Record {
             fields(json);
         });
         entries.bytes += entry.len();
-        entries.kept.push_back(entry);
-        while entries.kept.len() > ENTRIES_MAX || entries.bytes > RECORD_BYTES_MAX {
-            entries.bytes -= entries.kept.pop_front().map_or(0, |it| it.len());
-            entries.dropped += 1;
+        entries.bytes -= entries.list.push(entry).map_or(0, |oldest| oldest.len());
+        while entries.bytes > RECORD_BYTES_MAX {
+            entries.bytes -= entries.list.pop_oldest().map_or(0, |oldest| oldest.len());
         }
         self.newest.send_replace(number);
         number
@@ -108,17 +104,11 @@ impl Record {
     /// Returns the entries after this number, and how many of them are no longer kept.
     pub(crate) fn page(&self, after: u64) -> String {
         let entries = self.entries.lock();
-        let skipped = usize::try_from(after.saturating_sub(entries.dropped)).unwrap_or(usize::MAX);
         Json::of(TimeUnit::Millisecond, |json| {
             json.array_field("entries", |json| {
-                entries
-                    .kept
-                    .iter()
-                    .skip(skipped)
-                    .take(PAGE_ENTRIES_MAX)
-                    .for_each(|it| json.raw(it));
+                entries.list.after(after).take(PAGE_ENTRIES_MAX).for_each(|entry| json.raw(entry));
             });
-            json.number_field("lost", entries.dropped.saturating_sub(after));
+            json.number_field("lost", entries.list.lost_after(after));
         })
     }
 }

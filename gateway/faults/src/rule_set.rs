@@ -1,10 +1,10 @@
 //! The rules of one gateway with their counters, and the decision of what happens to a request or an event. It
 //! reads no clock and does no I/O.
 
-use std::collections::VecDeque;
 use std::time::Duration;
 
 use binance_api::params::Params;
+use gateway_core::numbered::NumberedList;
 use gateway_core::state::limits::LimitScope;
 use tokio::time::Instant;
 
@@ -14,6 +14,8 @@ use crate::rule::describe::{clock, time};
 use crate::rule::target::{Target, fits, opens_position};
 use crate::rule::types::{Action, Api, Executed, Failure, NamedError, Selection, Via};
 
+/// The number of hits that a rule keeps in memory.
+const HITS_KEPT: usize = 1_000;
 pub(crate) const RULES_MAX: usize = 64;
 /// How long a rate limit lasts if its rule has no `for`.
 const WAIT_DEFAULT: Duration = Duration::from_secs(1);
@@ -70,8 +72,8 @@ pub(crate) struct Entry {
     pub(crate) rule: Rule,
     pub(crate) matched: u64,
     pub(crate) hit: u64,
-    /// The newest hits as JSON, each with its number.
-    pub(crate) hits: VecDeque<(u64, String)>,
+    /// The newest hits as JSON.
+    pub(crate) hits: NumberedList<String, HITS_KEPT>,
     /// It has done all that it ever will.
     pub(crate) is_spent: bool,
     added: Instant,
@@ -153,7 +155,7 @@ impl RuleSet {
             rule,
             matched: 0,
             hit: 0,
-            hits: VecDeque::new(),
+            hits: NumberedList::default(),
             is_spent: false,
             added: now,
             first_hit: None,

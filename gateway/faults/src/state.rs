@@ -19,8 +19,6 @@ use crate::latency::OrderLatency;
 use crate::rule::types::{Api, Via};
 use crate::rule_set::{ALL_ACTIONS, Kind, Plan, RuleSet, Subject};
 
-/// The number of hits that a rule keeps in memory.
-const HITS_KEPT: usize = 1_000;
 /// The number of requests that rules may hold back at a time. Further ones get -1008.
 const WAITING_MAX: usize = 10_000;
 
@@ -152,12 +150,10 @@ impl State {
         for hit in &plan.hits {
             // The rule may have been removed while the request ran.
             let entry = rules.entries.iter_mut().find(|it| it.id == hit.id);
-            let newest = entry.as_ref().and_then(|it| it.hits.back());
-            let number = newest.map_or(1, |it| it.0 + 1);
+            let number = entry.as_ref().map_or(0, |entry| entry.hits.newest()) + 1;
             let line = details.to_json(hit, number);
             if let Some(entry) = entry {
-                entry.hits.push_back((number, line.clone()));
-                entry.hits.drain(..entry.hits.len().saturating_sub(HITS_KEPT));
+                entry.hits.push(line.clone());
             }
             self.log_to_file(line);
         }

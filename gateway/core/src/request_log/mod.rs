@@ -11,19 +11,18 @@ mod problems;
 mod small_orders;
 mod unmirrored;
 
-use std::collections::VecDeque;
 use std::sync::Arc;
-use std::time::{SystemTime, UNIX_EPOCH};
 
 use accounts::{Accounts, Key};
 use marketdata::Market;
 use methods::{Kind, Method};
 use parking_lot::Mutex;
 use protocol::command::key_permission;
-use protocol::{AccountId, ApiKey, Stamp};
+use protocol::{AccountId, ApiKey, MILLISECOND_NS, Stamp};
 
 use crate::error::ApiError;
 use crate::json::Json;
+use crate::numbered::NumberedList;
 use crate::options::Options;
 use crate::secret_filter::HIDDEN;
 use crate::state::Views;
@@ -85,9 +84,7 @@ pub struct RequestLog {
 #[derive(Debug, Default)]
 struct State {
     /// Each with the system time in milliseconds.
-    entries: VecDeque<(u64, Arc<Entry>)>,
-    /// The number of the newest entry, from 1.
-    newest: u64,
+    entries: NumberedList<(u64, Arc<Entry>), ENTRIES_MAX>,
     problems: Problems,
     knowledge: Knowledge,
     /// The requests for the list of symbols since a client last named a symbol.
@@ -223,19 +220,17 @@ impl RequestLog {
     /// Writes the entries after this number, and how many of them are no longer kept.
     pub fn write_page(&self, after: u64, json: &mut Json) {
         let state = self.state.lock();
-        let newest = state.newest;
-        let dropped = newest - state.entries.len() as u64;
-        let known = after.clamp(dropped, newest);
-        let entries = Vec::from_iter(state.entries.range((known - dropped) as usize..).cloned());
+        let newest = state.entries.newest();
+        let lost = state.entries.lost_after(after);
+        let entries = Vec::from_iter(state.entries.after(after).cloned());
         // Orders need the lock, and must not wait while secrets are hidden.
         drop(state);
-        json.array_field("requests", |json| {
-            for ((time, entry), number) in entries.iter().zip(known + 1..) {
-                json.object(|json| entry.write(number, *time, json));
-            }
+        let numbered = entries.iter().zip(newest + 1 - entries.len() as u64..);
+        json.objects_field("requests", numbered, |json, ((time, entry), number)| {
+            entry.write(number, *time, json);
         });
         json.number_field("newest", newest);
-        json.number_field("lost", dropped.saturating_sub(after));
+        json.number_field("lost", lost);
     }
 
     /// The problems so far, in the order in which they began.
@@ -318,12 +313,7 @@ impl LoggedRequest {
 
 impl State {
     fn add(&mut self, entry: Entry) {
-        let since_epoch = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-        if self.entries.len() == ENTRIES_MAX {
-            self.entries.pop_front();
-        }
-        self.entries.push_back((since_epoch.as_millis() as u64, Arc::new(entry)));
-        self.newest += 1;
+        self.entries.push((platform::now_ns() / MILLISECOND_NS, Arc::new(entry)));
     }
 }
 

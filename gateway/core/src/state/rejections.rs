@@ -2,7 +2,7 @@
 //! clears them.
 
 use std::borrow::Cow;
-use std::collections::{HashMap, VecDeque};
+use std::collections::HashMap;
 use std::sync::Arc;
 
 use methods::Method;
@@ -13,6 +13,7 @@ use protocol::{
     RejectReason, Side, Stamp, TimeInForce,
 };
 
+use crate::numbered::NumberedList;
 use crate::secret_filter::SECRETS;
 
 /// The number that are kept per account, and in the list of all accounts.
@@ -62,12 +63,13 @@ impl Rejection {
     }
 }
 
+type Kept = NumberedList<Arc<Rejection>, KEPT_MAX>;
+
 /// The recent rejections, and counts of all rejected orders.
 #[derive(Debug, Default)]
 pub struct Rejections {
-    count: u64,
-    newest: VecDeque<Arc<Rejection>>,
-    of_accounts: HashMap<AccountId, VecDeque<Arc<Rejection>>>,
+    all: Kept,
+    of_accounts: HashMap<AccountId, Kept>,
     orders: HashMap<AccountId, Vec<RejectionCount>>,
     /// Orders that are rejected after this time are not counted.
     pub counted_until: Option<Stamp>,
@@ -76,25 +78,20 @@ pub struct Rejections {
 impl Rejections {
     /// Adds a rejection and assigns its number.
     pub fn record(&mut self, rejection: Rejection) {
-        self.count += 1;
         if rejection.is_of_order() && self.counted_until.is_none_or(|it| rejection.stamp <= it) {
             self.count_order(&rejection);
         }
-        let (account, number) = (rejection.account, self.count);
-        let rejection = Arc::new(Rejection { number, ..rejection });
+        let account = rejection.account;
+        let rejection = Arc::new(Rejection { number: self.count() + 1, ..rejection });
         if self.of_accounts.len() >= ACCOUNTS_MAX && !self.of_accounts.contains_key(&account) {
-            let newest = |it: &VecDeque<Arc<Rejection>>| it.back().map(|it| it.number);
+            let newest = |kept: &Kept| kept.after(0).next_back().map(|last| last.number);
             let oldest = self.of_accounts.iter().min_by_key(|(_, it)| newest(it));
             if let Some(oldest) = oldest.map(|(account, _)| *account) {
                 self.of_accounts.remove(&oldest);
             }
         }
-        for kept in [&mut self.newest, self.of_accounts.entry(account).or_default()] {
-            kept.push_back(Arc::clone(&rejection));
-            if kept.len() > KEPT_MAX {
-                kept.pop_front();
-            }
-        }
+        self.of_accounts.entry(account).or_default().push(Arc::clone(&rejection));
+        self.all.push(rejection);
     }
 
     fn count_order(&mut self, rejection: &Rejection) {
@@ -122,23 +119,22 @@ impl Rejections {
 
     /// Returns the total number of rejections so far.
     #[inline]
-    pub const fn count(&self) -> u64 {
-        self.count
+    pub fn count(&self) -> u64 {
+        self.all.newest()
     }
 
     /// Returns the kept rejections of one account or of all, newest first.
     pub fn newest(&self, account: Option<AccountId>) -> impl Iterator<Item = &Rejection> {
         let kept = match account {
             Some(account) => self.of_accounts.get(&account),
-            None => Some(&self.newest),
+            None => Some(&self.all),
         };
-        kept.into_iter().flatten().rev().map(Arc::as_ref)
+        kept.into_iter().flat_map(|kept| kept.after(0).rev()).map(Arc::as_ref)
     }
 
     /// Returns the kept rejections after this number, oldest first.
     pub fn after(&self, number: u64) -> impl Iterator<Item = &Rejection> {
-        let from = self.newest.partition_point(|it| it.number <= number);
-        self.newest.range(from..).map(Arc::as_ref)
+        self.all.after(number).map(Arc::as_ref)
     }
 }
 
