@@ -14,12 +14,14 @@ use serde_json::{Value as Json, json};
 use super::account_day;
 use super::cell::OneLine;
 use super::error::Error;
+use super::file::open_report;
 use super::money::money;
 use super::short_sales::ShortSalesOfDay;
 use crate::database::Database;
 use crate::rows::{FuturesDay, reason_text};
 use crate::save;
 use crate::tables::*;
+use crate::target::Target;
 use crate::trading_days::{TradeTotals, TradingDayRow};
 use crate::value::{Row, quoted};
 
@@ -87,7 +89,8 @@ struct SideTotals {
 }
 
 /// Reads the report of a day, which is counted from 1970.
-pub(crate) fn read(database: &mut dyn Database, day: u64) -> Result<DailyReport, Error> {
+pub fn day(report: &Target, day: u64) -> Result<DailyReport, Error> {
+    let database: &mut dyn Database = &mut *open_report(report)?;
     let text = day_text(day);
     let of_day = format!("day = '{text}'");
     let sequence = save::progress(database)?.map_or(0, |it| it.sequence);
@@ -145,10 +148,8 @@ fn trading_days(
 }
 
 /// The base and quote assets of the symbols whose base asset an account has or has had. `None` if there is no such account.
-pub(crate) fn held_pairs(
-    database: &mut dyn Database,
-    account: &str,
-) -> Result<Option<Vec<(String, String)>>, Error> {
+pub fn held_pairs(report: &Target, account: &str) -> Result<Option<Vec<(String, String)>>, Error> {
+    let database: &mut dyn Database = &mut *open_report(report)?;
     let of_account = format!("account = {}", quoted(account));
     let exists = !database.rows(&ACCOUNTS, &of_account, |_| Some(()))?.is_empty();
     let assets = format!("(SELECT asset FROM {} WHERE {of_account})", BALANCES.name);
@@ -166,7 +167,8 @@ pub(crate) fn held_pairs(
 }
 
 /// Returns the last day on which anything happened, counted from 1970.
-pub(crate) fn newest(database: &mut dyn Database) -> Result<Option<u64>, Error> {
+pub fn newest_day(report: &Target) -> Result<Option<u64>, Error> {
+    let database: &mut dyn Database = &mut *open_report(report)?;
     let with_orders = newest_in(database, &DAILY)?;
     let with_rejections = newest_in(database, &DAILY_REJECTIONS)?;
     // An order that is rejected after the close counts for the next trading date, which has not opened yet.

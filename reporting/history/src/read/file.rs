@@ -1,4 +1,4 @@
-//! Read-only access to a report's SQLite file.
+//! Opens a report for reading. An SQLite file then rejects whatever would write.
 
 use std::path::Path;
 use std::time::Duration;
@@ -7,9 +7,24 @@ use rusqlite::hooks::{AuthAction, Authorization};
 use rusqlite::{Connection, OpenFlags};
 
 use super::error::Error;
+use crate::database::Database;
+use crate::postgres::Postgres;
+use crate::sqlite::Sqlite;
+use crate::target::{DatabaseLocation, Target};
 
 /// A writer does not block readers. Only a recovery makes them wait.
 const BUSY_TIMEOUT: Duration = Duration::from_secs(5);
+
+pub(super) fn open_report(report: &Target) -> Result<Box<dyn Database + Send>, Error> {
+    Ok(match report.location() {
+        DatabaseLocation::Sqlite(path) => {
+            Box::new(Sqlite::reading(report.name().to_owned(), open(path)?))
+        }
+        DatabaseLocation::Postgres { address, certificates } => {
+            Box::new(Postgres::open(address, certificates.as_deref())?)
+        }
+    })
+}
 
 /// Fails if the file does not exist or is not an SQLite database.
 pub(crate) fn open(path: &Path) -> Result<Connection, Error> {

@@ -16,10 +16,12 @@ use protocol::{
 };
 
 use super::error::Error;
+use super::file::open_report;
 use crate::database::Database;
 use crate::names::{Ids, Names};
 use crate::save;
 use crate::tables::*;
+use crate::target::Target;
 use crate::value::{Row, quoted};
 
 /// The interval between two checks of the tables' progress.
@@ -61,11 +63,12 @@ impl SortedRows<'_> {
     }
 }
 
-impl History {
-    pub(crate) fn new(database: Box<dyn Database + Send>) -> History {
-        History { database, ids: Ids::of(&Names::default()) }
-    }
+/// Opens the history for the API.
+pub fn history(report: &Target) -> Result<History, Error> {
+    Ok(History { database: open_report(report)?, ids: Ids::of(&Names::default()) })
+}
 
+impl History {
     /// Identifies the log that the rows are from. `None` if there are no rows.
     pub fn fingerprint(&mut self) -> Result<Option<Fingerprint>, Error> {
         Ok(save::progress(self.database.as_mut())?.map(|it| it.fingerprint()))

@@ -13,10 +13,12 @@ use protocol::{
 };
 
 use super::error::Error;
+use super::file::open_report;
 use super::short_sales::{BorrowFee, ShortSalesOfDay};
 use crate::database::Database;
 use crate::rows::reason_text;
 use crate::tables::*;
+use crate::target::Target;
 use crate::value::{Row, quoted};
 
 /// The number of trades of a symbol that are read at once.
@@ -94,13 +96,14 @@ struct Day<'a> {
     tracker: Tracker,
 }
 
-/// Reads the result of a day, which is counted from 1970.
-pub(crate) fn read(
-    database: &mut dyn Database,
+/// An account's profit and loss in the asset `quote`, on a day that is counted from 1970.
+pub fn performance(
+    report: &Target,
     day: u64,
     account: &str,
     quote: &str,
 ) -> Result<Summary, Error> {
+    let database: &mut dyn Database = &mut *open_report(report)?;
     let of_account = format!("account = {}", quoted(account));
     let Range { start, end } = super::account_day::span(database, day, &of_account)?;
     let of_day = format!("{of_account} AND time_ns >= {start} AND time_ns < {end}");
@@ -152,22 +155,13 @@ fn needed(
 }
 
 impl Day<'_> {
-    fn rows<T>(
-        &mut self,
-        table: &'static Table,
-        only: &str,
-        read: impl Fn(Row<'_>) -> Option<T>,
-    ) -> Result<Vec<T>, Error> {
-        Ok(self.database.rows(table, only, read)?)
-    }
-
     fn define_symbols(&mut self) -> Result<Vec<Symbol>, Error> {
-        let assets = self.rows(&ASSETS, "", |row| {
+        let assets = self.database.rows(&ASSETS, "", |row| {
             Some((row.text("asset")?.to_owned(), AssetId(row.small("asset_id")?)))
         })?;
         let assets = BTreeMap::from_iter(assets);
         assets.iter().for_each(|(name, id)| self.tracker.define_asset(*id, name));
-        let symbols = self.rows(&INSTRUMENTS, "", |row| {
+        let symbols = self.database.rows(&INSTRUMENTS, "", |row| {
             Some(Symbol {
                 id: InstrumentId(row.small("instrument_id")?),
                 name: row.text("symbol")?.to_owned(),
@@ -184,7 +178,7 @@ impl Day<'_> {
 
     /// Returns whether `quote` is the wallet of a contract.
     fn define_contracts(&mut self, symbols: &[Symbol], quote: &str) -> Result<bool, Error> {
-        let contracts = self.rows(&CONTRACTS, "", |row| {
+        let contracts = self.database.rows(&CONTRACTS, "", |row| {
             let name = row.text("symbol")?;
             symbols.iter().find(|it| it.name == name)
         })?;
@@ -197,7 +191,7 @@ impl Day<'_> {
         let (symbol, start) = (quoted(&contract.name), self.start);
         let only =
             format!("symbol = {symbol} AND opened_ns < {start} ORDER BY opened_ns DESC LIMIT 1");
-        for (_, mark) in self.rows(&MARK_PRICES, &only, mark_price)? {
+        for (_, mark) in self.database.rows(&MARK_PRICES, &only, mark_price)? {
             self.tracker.set_mark(contract.id, mark, Stamp(start));
         }
         for side in PositionSide::ALL {
@@ -207,7 +201,7 @@ impl Day<'_> {
                 self.of_account
             );
             for [_, (.., step)] in
-                self.rows(&POSITION_CHANGES, &only, |row| change(row, contract.id))?
+                self.database.rows(&POSITION_CHANGES, &only, |row| change(row, contract.id))?
             {
                 if let WalletStep::Position(last, _) = step
                     && !last.position.is_flat()
@@ -231,25 +225,29 @@ impl Day<'_> {
         let (id, symbol, start) = (contract.id, quoted(&contract.name), self.start);
         let end = self.end;
         let only = format!("symbol = {symbol} AND opened_ns >= {start} AND opened_ns < {end}");
-        let mut marks = self.rows(&MARK_PRICES, &only, mark_price)?;
-        let changes = self.rows(&MARK_CHANGES, &only.replace("opened_ns", "time_ns"), |row| {
-            let sequence = row.integer("sequence")?;
-            let mark = WalletStep::Mark(id, Price(row.integer("mark_price")?));
-            Some((Stamp(row.integer("time")?), sequence, mark))
-        })?;
+        let mut marks = self.database.rows(&MARK_PRICES, &only, mark_price)?;
+        let changes =
+            self.database.rows(&MARK_CHANGES, &only.replace("opened_ns", "time_ns"), |row| {
+                let sequence = row.integer("sequence")?;
+                let mark = WalletStep::Mark(id, Price(row.integer("mark_price")?));
+                Some((Stamp(row.integer("time")?), sequence, mark))
+            })?;
         // Before schema version 3, only the last mark of each minute was kept.
         marks.retain(|it| changes.first().is_none_or(|first| it.0 < first.0));
         steps.extend(changes);
         steps.extend(marks.into_iter().map(|(time, mark)| (time, 0, WalletStep::Mark(id, mark))));
         let only = format!("{} AND symbol = {symbol}", self.of_day);
-        let liquidations = self.rows(&LIQUIDATIONS, &only, |row| {
+        let liquidations = self.database.rows(&LIQUIDATIONS, &only, |row| {
             let sequence = row.integer("sequence")?;
             let order = row.maybe_integer("order_id")?.map(OrderId);
             Some((Stamp(row.integer("time")?), sequence, WalletStep::Liquidation(id, order)))
         })?;
         steps.extend(liquidations);
         steps.extend(
-            self.rows(&POSITION_CHANGES, &only, |row| change(row, id))?.into_iter().flatten(),
+            self.database
+                .rows(&POSITION_CHANGES, &only, |row| change(row, id))?
+                .into_iter()
+                .flatten(),
         );
         Ok(())
     }
@@ -305,7 +303,7 @@ impl Day<'_> {
         let takers = format!(
             "order_id IN (SELECT order_id FROM executions WHERE {of_day} AND NOT is_maker)"
         );
-        let stops = BTreeMap::from_iter(self.rows(&ORDERS, &takers, |row| {
+        let stops = BTreeMap::from_iter(self.database.rows(&ORDERS, &takers, |row| {
             let order = OrderId(row.integer("order_id")?);
             let stop_price = Price(row.integer("stop_price")?);
             Some((
@@ -316,7 +314,7 @@ impl Day<'_> {
             ))
         })?);
         let ids = BTreeMap::from_iter(symbols.iter().map(|it| (it.name.as_str(), it.id)));
-        let rows = self.rows(&EXECUTIONS, &of_day, |row| {
+        let rows = self.database.rows(&EXECUTIONS, &of_day, |row| {
             let trade = row.integer("trade_id")?;
             let order = OrderId(row.integer("order_id")?);
             let expected = stops.get(&order).copied().flatten();
@@ -341,9 +339,11 @@ impl Day<'_> {
         });
         // A move while a market order waits for its auction is no slippage.
         let waited = format!("{takers} AND type = 'MARKET' AND working_since_ns < updated_ns");
-        let mut auction_prices = BTreeMap::from_iter(
-            self.rows(&ORDERS, &waited, |row| Some((OrderId(row.integer("order_id")?), None)))?,
-        );
+        let mut auction_prices = BTreeMap::from_iter(self.database.rows(
+            &ORDERS,
+            &waited,
+            |row| Some((OrderId(row.integer("order_id")?), None)),
+        )?);
         for fill in fills.values_mut().flatten() {
             if let Some(auction_price) = auction_prices.get_mut(&fill.order) {
                 fill.expected = Some(*auction_price.get_or_insert(fill.price));
@@ -357,7 +357,7 @@ impl Day<'_> {
             "cause IN ('opening', 'deposit', 'withdrawal', 'prevented match', 'wallet transfer')";
         let (only, assets) =
             (format!("{} AND {causes} ORDER BY sequence, line", self.of_day), self.assets.clone());
-        Ok(self.rows(&LEDGER, &only, |row| Transfer::read(row, &assets))?.into())
+        Ok(self.database.rows(&LEDGER, &only, |row| Transfer::read(row, &assets))?.into())
     }
 
     /// Subtracts the debts from the opening balances. Returns the assets that the account has ever owed.
@@ -368,10 +368,11 @@ impl Day<'_> {
         let of_account = self.of_account.clone();
         let assets = self.assets.clone();
         let start = self.start;
-        let owed =
-            self.rows(&LOANS, &of_account, |row| assets.get_key_value(row.text("asset")?))?;
+        let owed = self
+            .database
+            .rows(&LOANS, &of_account, |row| assets.get_key_value(row.text("asset")?))?;
         let permissions =
-            self.rows(&ACCOUNTS, &of_account, |row| Some(row.flag("may_sell_short")))?;
+            self.database.rows(&ACCOUNTS, &of_account, |row| Some(row.flag("may_sell_short")))?;
         if !owed.is_empty() || permissions.contains(&Some(true)) {
             self.tracker.allow_loans();
         }
@@ -381,7 +382,7 @@ impl Day<'_> {
                 quoted(name)
             );
             let balance = balances.entry(*asset).or_default();
-            for debt in self.rows(&LOAN_CHANGES, &only, |row| row.amount("borrowed"))? {
+            for debt in self.database.rows(&LOAN_CHANGES, &only, |row| row.amount("borrowed"))? {
                 *balance.get_or_insert_default() -= debt;
             }
         }
@@ -390,7 +391,9 @@ impl Day<'_> {
         let late = format!("{of_account} AND day < '{date}' AND time_ns >= {start}");
         let early = format!("{of_account} AND day >= '{date}' AND time_ns < {start}");
         for (only, sign) in [(late, -1), (early, 1)] {
-            for BorrowFee { asset, fee, .. } in self.rows(&BORROW_FEES, &only, BorrowFee::read)? {
+            for BorrowFee { asset, fee, .. } in
+                self.database.rows(&BORROW_FEES, &only, BorrowFee::read)?
+            {
                 let Some(asset) = assets.get(&asset) else { continue };
                 *balances.entry(*asset).or_default().get_or_insert_default() +=
                     Amount(sign * fee.0);
@@ -425,7 +428,7 @@ impl Day<'_> {
         }
         let only = format!("{} AND cause = 'SET'", self.of_day);
         let assets = self.assets.clone();
-        for debt in self.rows(&LOAN_CHANGES, &only, |row| Transfer::read(row, &assets))? {
+        for debt in self.database.rows(&LOAN_CHANGES, &only, |row| Transfer::read(row, &assets))? {
             transfers.push_back(Transfer { amount: -debt.amount, ..debt });
         }
         transfers.make_contiguous().sort_by_key(|transfer| transfer.sequence);
@@ -439,14 +442,15 @@ impl Day<'_> {
         symbols: &[Symbol],
         ever_owed: &BTreeSet<AssetId>,
     ) -> Result<Vec<(AssetId, Amount)>, Error> {
-        let versions = self.rows(&PROGRESS, "", |row| row.integer("schema_version"))?;
+        let versions = self.database.rows(&PROGRESS, "", |row| row.integer("schema_version"))?;
         if versions.first().is_none_or(|version| *version < SHORT_MARKS_SINCE) {
             return Ok(Vec::new());
         }
         let mut carried = Vec::new();
         for stock in symbols {
             let only = format!("symbol = {} ORDER BY day LIMIT 1", quoted(&stock.name));
-            let has_trading_days = !self.rows(&TRADING_DAYS, &only, |_| Some(()))?.is_empty();
+            let has_trading_days =
+                !self.database.rows(&TRADING_DAYS, &only, |_| Some(()))?.is_empty();
             if has_trading_days || ever_owed.contains(&stock.base) {
                 self.tracker.define_stock(stock.id);
             } else if self.assets.get(&stock.name) != Some(&stock.base) {
@@ -454,7 +458,8 @@ impl Day<'_> {
             }
             let own = format!("{} AND symbol = {}", self.of_account, quoted(&stock.name));
             let only = format!("{own} AND short_sale IS NOT NULL");
-            let marked = self.rows(&ORDERS, &only, |row| row.integer("order_id").map(OrderId))?;
+            let marked =
+                self.database.rows(&ORDERS, &only, |row| row.integer("order_id").map(OrderId))?;
             marked.iter().for_each(|order| self.tracker.mark_short_sale(*order, true));
             // If the account may borrow, its loans say what is short.
             if !marked.is_empty() && !self.tracker.may_borrow() {
@@ -497,8 +502,9 @@ impl Day<'_> {
     /// All assets that the account has ever had, each with its balance if it had one at the start of the day.
     fn opening_balances(&mut self) -> Result<BTreeMap<AssetId, Option<Amount>>, Error> {
         let of_account = self.of_account.clone();
-        let names =
-            self.rows(&BALANCES, &of_account, |row| row.text("asset").map(str::to_owned))?;
+        let names = self
+            .database
+            .rows(&BALANCES, &of_account, |row| row.text("asset").map(str::to_owned))?;
         let mut balances = BTreeMap::new();
         for name in names {
             let Some(&asset) = self.assets.get(&name) else { continue };
@@ -507,8 +513,9 @@ impl Day<'_> {
                 quoted(&name),
                 self.start
             );
-            let balance =
-                self.rows(&LEDGER, &only, |row| Some(row.amount("free")? + row.amount("locked")?))?;
+            let balance = self
+                .database
+                .rows(&LEDGER, &only, |row| Some(row.amount("free")? + row.amount("locked")?))?;
             balances.insert(asset, balance.first().copied());
         }
         Ok(balances)
@@ -542,13 +549,13 @@ impl Day<'_> {
             let daily = format!("symbol = {} AND interval = '1d'", quoted(&symbol.name));
             let before =
                 format!("{daily} AND opened_ns < {midnight} ORDER BY opened_ns DESC LIMIT 1");
-            for close in self.rows(&CANDLES, &before, |row| row.integer("close"))? {
+            for close in self.database.rows(&CANDLES, &before, |row| row.integer("close"))? {
                 prices.insert(symbol.id, Price(close));
             }
             let during = format!(
                 "{daily} AND opened_ns >= {midnight} AND opened_ns < {end} ORDER BY opened_ns"
             );
-            let ids: Vec<Range<u64>> = self.rows(&CANDLES, &during, |row| {
+            let ids: Vec<Range<u64>> = self.database.rows(&CANDLES, &during, |row| {
                 Some(row.integer("first_trade_id")?..row.integer("last_trade_id")? + 1)
             })?;
             if let Some((first, last)) = ids.first().zip(ids.last()) {
@@ -574,7 +581,7 @@ impl Day<'_> {
         for Trades { symbol, .. } in trades {
             let only =
                 format!("{of_day} AND symbol = {} ORDER BY trade_id LIMIT 1", quoted(&symbol.name));
-            mirrors.extend(self.rows(&EXECUTIONS, &only, |_| Some(symbol.id))?);
+            mirrors.extend(self.database.rows(&EXECUTIONS, &only, |_| Some(symbol.id))?);
         }
         Ok(mirrors)
     }
@@ -627,7 +634,7 @@ impl Day<'_> {
                 let end = trades.unread_ids.end.min(first + TRADES_PER_READ);
                 let only =
                     format!("symbol = {symbol} AND trade_id >= {first} AND trade_id < {end}");
-                trades.read = self.rows(&TRADES, &only, trade)?.into();
+                trades.read = self.database.rows(&TRADES, &only, trade)?.into();
                 trades.unread_ids.start = end;
             }
         }

@@ -12,8 +12,9 @@ use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::error::Error;
-use crate::database::Database;
+use super::file::open_report;
 use crate::tables::{Kind, Table};
+use crate::target::Target;
 use cli_support::atomic_file::write_atomically;
 pub use csv_file::escape_formula;
 use protocol::DAY_NS;
@@ -70,14 +71,15 @@ pub fn of_day(table: &Table, day: u64) -> Option<String> {
 
 /// Writes the rows that match `only` into a file, and returns their number. Calls `on_progress` at intervals.
 /// `stop` cancels the export, which then leaves no file.
-pub(crate) fn export(
-    database: &mut dyn Database,
+pub fn export(
+    report: &Target,
     (table, only): (&'static Table, &str),
     format: Format,
     path: &Path,
     stop: &AtomicBool,
     on_progress: &mut dyn FnMut(u64),
 ) -> Result<u64, Error> {
+    let mut database = open_report(report)?;
     let written = write_atomically(path, |file| {
         let columns = table.columns.iter().map(|it| (it.name, it.kind, it.is_optional)).collect();
         let schema =
