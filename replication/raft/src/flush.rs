@@ -1,10 +1,11 @@
 //! Flushing of the command log to disk, and the record of how far it is durable.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
+use parking_lot::Mutex;
 use store::segment::Tail;
 use store::writer::Syncer;
 use store::{ClusterFacts, Durable, DurableFacts, Error};
@@ -84,10 +85,6 @@ struct WriteProgress {
 #[derive(Clone, Copy)]
 pub(crate) struct SyncProgress(WriteProgress);
 
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl Flusher {
     pub(crate) fn new(syncer: Syncer, durable: Durable, end: FrameEnd) -> Flusher {
         let written = WriteProgress { end, committed: None, truncations: 0 };
@@ -96,26 +93,26 @@ impl Flusher {
 
     /// Records how far the writer has written.
     pub(crate) fn note_written(&self, end: FrameEnd) {
-        let mut written = lock(&self.written);
+        let mut written = self.written.lock();
         assert!(end.position >= written.end.position, "the log got shorter without a cut");
         written.end = end;
     }
 
     /// Records how far the cluster has committed.
     pub(crate) fn note_committed(&self, end: FrameEnd) {
-        let mut written = lock(&self.written);
+        let mut written = self.written.lock();
         let is_later = written.committed.is_none_or(|before| before.index <= end.index);
         assert!(is_later, "what is committed stays committed");
         written.committed = Some(end);
     }
 
     pub(crate) fn facts(&self) -> DurableFacts {
-        *lock(&self.durable).facts()
+        *self.durable.lock().facts()
     }
 
     /// Makes the log durable up to what was written when this was called.
     pub(crate) fn sync(&self) -> Result<SyncProgress, Error> {
-        let written = *lock(&self.written);
+        let written = *self.written.lock();
         self.syncer.sync()?;
         Ok(SyncProgress(written))
     }
@@ -127,7 +124,7 @@ impl Flusher {
         period: Duration,
         position: &mut u64,
     ) -> Result<SyncProgress, Error> {
-        let written = *lock(&self.written);
+        let written = *self.written.lock();
         let before = std::mem::replace(position, written.end.position);
         let Some(time) = time_for_lead(period, position.saturating_sub(before)) else {
             return self.sync();
@@ -144,12 +141,12 @@ impl Flusher {
         synced: SyncProgress,
         events_position: Option<u64>,
     ) -> Result<(), Error> {
-        let mut durable = lock(&self.durable);
+        let mut durable = self.durable.lock();
         let before = *durable.facts();
         let mut facts = before;
         facts.events_position = events_position.unwrap_or(before.events_position);
         let SyncProgress(WriteProgress { end, committed, truncations }) = synced;
-        if truncations == lock(&self.written).truncations {
+        if truncations == self.written.lock().truncations {
             facts.index = before.index.max(end.index);
             facts.position = before.position.max(end.position);
         }
@@ -167,13 +164,13 @@ impl Flusher {
     /// Lowers the recorded durable position to `end`. Call it before the log is truncated there.
     pub(crate) fn lower(&self, end: FrameEnd) -> Result<(), Error> {
         {
-            let mut written = lock(&self.written);
+            let mut written = self.written.lock();
             let is_behind = written.committed.is_none_or(|committed| committed.index <= end.index);
             assert!(is_behind, "committed frames are never cut");
             written.truncations += 1;
             written.end = end;
         }
-        let mut durable = lock(&self.durable);
+        let mut durable = self.durable.lock();
         let before = *durable.facts();
         if before.position <= end.position {
             return Ok(());
@@ -183,7 +180,7 @@ impl Flusher {
 
     /// Durably stores the cluster's members.
     pub(crate) fn store_cluster(&self, cluster: ClusterFacts) -> Result<(), Error> {
-        let mut durable = lock(&self.durable);
+        let mut durable = self.durable.lock();
         let facts = DurableFacts { cluster: Some(cluster), ..*durable.facts() };
         durable.store(&facts)
     }
@@ -220,7 +217,7 @@ impl FlushThread {
                 // If the disk is slower than the period, missed flushes are not made up for.
                 due = due.max(Instant::now().checked_sub(period).unwrap_or(due));
                 if let Err(error) = flushed {
-                    *lock(&failed) = Some(error);
+                    *failed.lock() = Some(error);
                     return;
                 }
             }
@@ -231,7 +228,7 @@ impl FlushThread {
 
     /// Takes the error that ended the thread, if any.
     pub(crate) fn take_failure(&self) -> Option<Error> {
-        lock(&self.failure).take()
+        self.failure.lock().take()
     }
 }
 

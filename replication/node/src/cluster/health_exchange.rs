@@ -11,7 +11,7 @@ use tracing::{error, warn};
 
 use super::clocks::Clocks;
 use super::health::{HASHES, Health, IndexRange, StateHash};
-use super::status::{ClusterStatus, try_lock};
+use super::status::ClusterStatus;
 
 /// The interval between reports to each node.
 const PERIOD: Duration = Duration::from_millis(500);
@@ -119,7 +119,7 @@ impl HealthExchange {
         if now < self.due {
             return None;
         }
-        let ours = try_lock(&self.cluster_status.hashes)?;
+        let ours = self.cluster_status.hashes.try_lock()?;
         self.due = now + PERIOD;
         Some(put(platform::now_ns(), self.cluster_status.venue(), span, ours.iter().copied()))
     }
@@ -140,7 +140,7 @@ impl HealthExchange {
         }
         // If a lock is busy, the report is dropped: another one will come.
         let (ours, others) =
-            (try_lock(&self.cluster_status.hashes), try_lock(&self.cluster_status.others));
+            (self.cluster_status.hashes.try_lock(), self.cluster_status.others.try_lock());
         let (Some(ours), Some(mut others)) = (ours, others) else { return Ok(true) };
         health.is_equal = compare(&ours, &health.hashes);
         let differs = health.is_equal.filter(|(_, is_equal)| !is_equal);

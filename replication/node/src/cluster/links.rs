@@ -22,7 +22,7 @@ use super::health::{IndexRange, NodeStatus};
 use super::health_exchange::HealthExchange;
 use super::received_snapshot::{self, is_disk_full};
 use super::snapshot_transfer::{LogGap, SnapshotReceiver, SnapshotSender};
-use super::status::{ClusterStatus, try_lock};
+use super::status::ClusterStatus;
 use super::status_exchange::{RECOVER, StatusExchange};
 use super::view::ClusterView;
 use crate::flags::Flags;
@@ -216,7 +216,7 @@ impl Links {
             LinkEvent::Message([RECOVER]) => recover(log),
             LinkEvent::Message(message) if StatusExchange::is_status_message(message) => {
                 if let Some(text) = StatusExchange::announcement(message)
-                    && let Some(mut all) = try_lock(&cluster_status.announcements)
+                    && let Some(mut all) = cluster_status.announcements.try_lock()
                 {
                     all.insert(node, text.to_owned());
                 }
@@ -261,7 +261,7 @@ impl Links {
             has_history_database: flags.has_history_database.load(Ordering::Relaxed),
             missing_sources: flags.missing_sources(),
         };
-        let mut announcement = try_lock(&self.cluster_status.announcement);
+        let mut announcement = self.cluster_status.announcement.try_lock();
         if announcement.as_mut().is_some_and(|it| std::mem::take(&mut it.1)) {
             self.statuses.ping_soon();
         }

@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Mutex, MutexGuard, PoisonError, TryLockError};
 use std::time::{Duration, Instant};
 
+use parking_lot::Mutex;
 use protocol::rules::RULES_PREVIOUS_RELEASE;
 use replication::{MemberStatus, NodeId};
 use status::Lag;
@@ -21,6 +21,8 @@ pub(crate) enum Request {
 }
 
 /// The cluster status, shared between the log's thread and other threads.
+///
+/// The log's thread must never block, so it only tries the locks: their holder may have been descheduled.
 #[derive(Default)]
 pub(crate) struct ClusterStatus {
     pub(super) view: Mutex<ClusterView>,
@@ -58,23 +60,19 @@ pub(crate) type Hashes = VecDeque<StateHash>;
 /// The health reports of the other nodes.
 pub(crate) type Others = BTreeMap<NodeId, Health>;
 
-pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl ClusterStatus {
     pub(crate) fn view(&self) -> ClusterView {
-        lock(&self.view).clone()
+        self.view.lock().clone()
     }
 
     /// The part of the view that is about this node's log.
     pub(crate) fn log_status(&self) -> replication::Status {
-        lock(&self.view).status
+        self.view.lock().status
     }
 
     /// The latest health reports of the other nodes.
     pub(crate) fn others(&self) -> Others {
-        lock(&self.others).clone()
+        self.others.lock().clone()
     }
 
     /// Sets the hashes of the venue's configuration and of its secrets, which are sent to the other nodes.
@@ -94,7 +92,7 @@ impl ClusterStatus {
     /// The newest version of the rules that every member is known to implement. One that is down can return only with
     /// the previous release or a newer one.
     pub(crate) fn common_rules(&self) -> u32 {
-        let view = lock(&self.view);
+        let view = self.view.lock();
         let rules = |it: &MemberStatus| match view.statuses.get(&it.node) {
             _ if it.node == view.own => engine::RULES_VERSION,
             Some(status) => status.rules,
@@ -105,7 +103,7 @@ impl ClusterStatus {
 
     /// Whether at least `nodes` other nodes have reported all frames up to `index`.
     pub(crate) fn others_have(&self, nodes: usize, index: u64) -> bool {
-        let others = lock(&self.others);
+        let others = self.others.lock();
         others.values().filter(|health| health.span.last_index >= index).count() >= nodes
     }
 
@@ -123,17 +121,17 @@ impl ClusterStatus {
 
     /// Sets the text that is sent to the other nodes, at once and then with each ping.
     pub(crate) fn announce(&self, text: String) {
-        *lock(&self.announcement) = (text, true);
+        *self.announcement.lock() = (text, true);
     }
 
     /// Takes the newest text of each node that has sent one since the last call.
     pub(crate) fn take_announcements(&self) -> Vec<String> {
-        std::mem::take(&mut *lock(&self.announcements)).into_values().collect()
+        std::mem::take(&mut *self.announcements.lock()).into_values().collect()
     }
 
     /// Records a new state hash.
     pub(crate) fn record_state_hash(&self, hash: StateHash) {
-        remember(&mut lock(&self.hashes), hash);
+        remember(&mut self.hashes.lock(), hash);
     }
 
     /// Starts a read index request, and returns its id.
@@ -154,7 +152,7 @@ impl ClusterStatus {
     }
 
     pub(crate) fn lag(&self) -> Lag {
-        let confirmation = *lock(&self.confirmation);
+        let confirmation = *self.confirmation.lock();
         confirmation.map_or(Lag::UNKNOWN, |Confirmation { as_of, lag_max }| Lag {
             time: as_of.elapsed(),
             max: lag_max,
@@ -167,15 +165,6 @@ impl ClusterStatus {
     }
 
     pub(crate) fn request(&self, request: Request) {
-        *lock(&self.request) = Some(request);
-    }
-}
-
-/// For the log's thread, which must never block: the lock's holder may have been descheduled.
-pub(super) fn try_lock<T>(mutex: &Mutex<T>) -> Option<MutexGuard<'_, T>> {
-    match mutex.try_lock() {
-        Ok(held) => Some(held),
-        Err(TryLockError::Poisoned(poisoned)) => Some(poisoned.into_inner()),
-        Err(TryLockError::WouldBlock) => None,
+        *self.request.lock() = Some(request);
     }
 }

@@ -12,7 +12,7 @@ use super::health::NodeStatus;
 use super::lag::LagProbes;
 use super::links::{Links, recover};
 use super::snapshot_transfer::LogGap;
-use super::status::{ClusterStatus, Confirmation, Request, lock, try_lock};
+use super::status::{ClusterStatus, Confirmation, Request};
 use super::status_logger::StatusLogger;
 use super::view::ClusterView;
 use crate::flags::Flags;
@@ -49,7 +49,7 @@ impl StatusPublisher {
         config: &ClusterConfig,
     ) -> StatusPublisher {
         let now = Instant::now();
-        *lock(&cluster_status.view) = ClusterView {
+        *cluster_status.view.lock() = ClusterView {
             own: config.id(),
             encryption: config.encryption,
             leaderless: Some(now),
@@ -86,7 +86,7 @@ impl StatusPublisher {
         if let Some(successor) = self.successor_epoch.take() {
             flags.site.fence_for(successor);
         }
-        let request = try_lock(&shared.request).and_then(|mut request| request.take());
+        let request = shared.request.try_lock().and_then(|mut request| request.take());
         match request.or_else(|| self.successor(flags).map(Request::HandOver)) {
             // The requester sees from the next leader whether the transfer worked.
             Some(Request::HandOver(node)) => drop(log.lead(node)),
@@ -109,7 +109,7 @@ impl StatusPublisher {
             self.outdone_since = None;
             return None;
         }
-        let view = try_lock(&self.cluster_status.view)?;
+        let view = self.cluster_status.view.try_lock()?;
         let is_better = |status: &NodeStatus| {
             let is_healthy =
                 !status.is_disk_full && !status.is_disk_hung && !status.is_data_missing;
@@ -141,7 +141,7 @@ impl StatusPublisher {
     /// Checks whether the leader's log begins after the end of this one. If so, this node cannot follow it.
     fn check_for_gap(&mut self, status: &Status) {
         let Some(leader) = status.leadership.leader.filter(|_| !status.is_leader) else { return };
-        let Some(others) = try_lock(&self.cluster_status.others) else { return };
+        let Some(others) = self.cluster_status.others.try_lock() else { return };
         let first_index = others.get(&leader).map_or(0, |health| health.span.first_index);
         self.gap = (first_index > status.tail.index + 1).then_some(LogGap { leader, first_index });
     }
@@ -153,7 +153,7 @@ impl StatusPublisher {
 
     fn measure_lag(&mut self, status: &Status, executed: u64, now: Instant) {
         self.lag_probes.send(now, || self.cluster_status.request_read_index());
-        if let Some(mut confirmation) = try_lock(&self.cluster_status.confirmation)
+        if let Some(mut confirmation) = self.cluster_status.confirmation.try_lock()
             && let Some(as_of) = self.lag_probes.complete(status.read, executed)
         {
             let election_timeout = Duration::from_nanos(status.election.timeout_ns);
@@ -184,7 +184,7 @@ impl StatusPublisher {
             self.check_for_gap(&status);
         }
         // If the lock is busy, the change is published in the next iteration.
-        let Some(mut view) = try_lock(&self.cluster_status.view) else {
+        let Some(mut view) = self.cluster_status.view.try_lock() else {
             return has_new_read_index;
         };
         let (before, leader) = (view.status.leadership.leader, status.leadership.leader);

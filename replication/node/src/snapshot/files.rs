@@ -1,10 +1,11 @@
 //! The snapshots of a node, and the replay that derives a later state from one of them.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 
 use anyhow::{Context, Result, ensure};
 use engine::Engine;
+use parking_lot::Mutex;
 use store::segment::first_tail;
 use store::{CursorKind, LogKind, ReadFrom, Reader, SnapshotFacts, Snapshots, Tail};
 
@@ -31,7 +32,7 @@ impl SnapshotFiles {
 
     /// Both logs must be durable up to this state.
     pub(super) fn save(&self, facts: &SnapshotFacts, engine: &Engine) -> Result<(), store::Error> {
-        let _guard = self.write_lock.lock().unwrap_or_else(PoisonError::into_inner);
+        let _guard = self.write_lock.lock();
         engine.check_invariants();
         self.snapshots.write(facts, &state(engine))
     }

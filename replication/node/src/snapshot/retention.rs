@@ -16,7 +16,7 @@ use tracing::warn;
 
 use super::archive::Archive;
 use super::files::SnapshotFiles;
-use crate::cluster::status::{ClusterStatus, lock};
+use crate::cluster::status::ClusterStatus;
 use crate::options::NodeOptions;
 use crate::shared::Shared;
 
@@ -141,7 +141,11 @@ impl Retention {
     fn held_for_standbys(&self) -> Option<u64> {
         let shared = &self.files.shared;
         let end = shared.cursors.position(CursorKind::Applied);
-        lock(&shared.flags.site.retention_holds)
+        shared
+            .flags
+            .site
+            .retention_holds
+            .lock()
             .lowest(end.saturating_sub(self.reader_behind_bytes_max))
     }
 

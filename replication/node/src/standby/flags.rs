@@ -1,12 +1,12 @@
 //! State shared between the node's stages and the threads of the standby links: the engine's epochs, and a queue of
 //! frames and commands for the log.
 
-use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, bail};
 use engine::Engine;
+use parking_lot::Mutex;
 use protocol::epoch::{Epochs, Fence, Promote, PromotionCause};
 use protocol::{Command, Envelope, Stamp};
 use replication::{NodeId, ProposeError, Replication};
@@ -14,7 +14,6 @@ use status::SiteRole;
 
 use super::messages::LogPoint;
 use super::retention_holds::RetentionHolds;
-use crate::cluster::status::lock;
 
 /// A request may be lost on its way to the leader, so its sender repeats it. It is proposed at most this often.
 const REQUEST_INTERVAL: Duration = Duration::from_millis(300);
@@ -73,12 +72,12 @@ impl SiteFlags {
     }
 
     pub(super) fn epochs(&self) -> Epochs {
-        lock(&self.epochs).clone()
+        self.epochs.lock().clone()
     }
 
     /// Call this before the applied cursor moves, so that whoever sees a command also sees its fence.
     pub(crate) fn publish_epochs(&self, epochs: &Epochs) {
-        lock(&self.epochs).clone_from(epochs);
+        self.epochs.lock().clone_from(epochs);
         self.is_fenced.store(epochs.fence.is_some(), Ordering::Release);
     }
 
@@ -90,7 +89,7 @@ impl SiteFlags {
             && let Some(hash) = events_hash()
         {
             self.wants_hash.store(false, Ordering::Relaxed);
-            *lock(&self.hash) = (engine.last_sequence().0, hash);
+            *self.hash.lock() = (engine.last_sequence().0, hash);
         }
     }
 
@@ -105,7 +104,7 @@ impl SiteFlags {
     }
 
     pub(super) fn request(&self, request: Request) {
-        let mut inbox = lock(&self.inbox);
+        let mut inbox = self.inbox.lock();
         if inbox.requested_at.is_none_or(|at| at.elapsed() >= REQUEST_INTERVAL) {
             inbox.request = Some(request);
             inbox.requested_at = Some(Instant::now());
@@ -114,7 +113,7 @@ impl SiteFlags {
     }
 
     pub(crate) fn close_inbox(&self) {
-        lock(&self.inbox).is_closed = true;
+        self.inbox.lock().is_closed = true;
     }
 
     pub(crate) fn announce_work(&self) {
@@ -128,7 +127,7 @@ impl SiteFlags {
 
     /// Moves the waiting frames, and then the requested command, into the log.
     pub(crate) fn deliver(&self, log: &mut dyn Replication) -> Result<()> {
-        let mut inbox = lock(&self.inbox);
+        let mut inbox = self.inbox.lock();
         self.has_work.store(false, Ordering::Release);
         if !inbox.frames.is_empty() {
             log.step(NodeId::default(), &inbox.frames)?;

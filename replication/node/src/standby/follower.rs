@@ -19,7 +19,6 @@ use super::role_file::RoleFile;
 use super::session::Session;
 use super::site::{LinkProblem, Site};
 use super::snapshot_fetch::SnapshotFetch;
-use crate::cluster::status::lock;
 
 const STATUS_INTERVAL: Duration = Duration::from_millis(50);
 /// After this long without a heartbeat, the standby turns to another node.
@@ -83,7 +82,7 @@ impl<'a> Follower<'a> {
                 && matches!(self.step, Step::Following)
                 && self.site.wants_fence.load(Ordering::Acquire)
             {
-                lock(&self.site.progress).fence_requested_at = Some(Instant::now());
+                self.site.progress.lock().fence_requested_at = Some(Instant::now());
                 self.session.queue(&Message::Fence { successor })?;
             }
         }
@@ -150,7 +149,7 @@ impl<'a> Follower<'a> {
         }
         let own = self.site.flags().epochs();
         let is_replaced = own.replaces(&status.epochs)
-            || lock(&self.site.peers).statuses().any(|other| other.epochs.replaces(&status.epochs));
+            || self.site.peers.lock().statuses().any(|other| other.epochs.replaces(&status.epochs));
         let text = if status.is_standby() {
             "it is a standby too"
         } else if is_replaced {
@@ -176,7 +175,7 @@ impl<'a> Follower<'a> {
 
     /// Makes this link the source of frames, unless another one is.
     fn ask_for_frames(&mut self) -> Result<()> {
-        let mut progress = lock(&self.site.progress);
+        let mut progress = self.site.progress.lock();
         if progress.source.is_some() {
             progress.problems.remove(&self.session.address);
             return Ok(());
@@ -184,7 +183,7 @@ impl<'a> Follower<'a> {
         if !progress.fetch_pause.is_over() {
             return Ok(());
         }
-        let inbox = lock(&self.site.flags().inbox);
+        let inbox = self.site.flags().inbox.lock();
         // The end of the log is known once the frames of the last source are in it.
         if inbox.is_closed || !inbox.frames.is_empty() {
             return Ok(());
@@ -237,7 +236,7 @@ impl<'a> Follower<'a> {
 
     /// Whether this log goes on where the peer's has a promotion. The later commands are then only here.
     fn is_past_a_promotion(&self) -> bool {
-        let last = lock(&self.site.flags().inbox).end.sequence;
+        let last = self.site.flags().inbox.lock().end.sequence;
         let promoted = self.site.flags().epochs().first_difference(&self.peer_epochs);
         promoted.is_some_and(|promoted| promoted.sequence.0 <= last)
     }
@@ -245,18 +244,18 @@ impl<'a> Follower<'a> {
     fn become_source(&mut self, step: Step<'a>, state: FollowState) {
         self.step = step;
         self.site.set_problem(&self.session.address, None);
-        lock(&self.site.progress).source = Some((self.session.number, state));
+        self.site.progress.lock().source = Some((self.session.number, state));
     }
 
     fn give_up(&mut self, state: FollowState, text: &str) {
         self.step = Step::Idle { retry_at: Instant::now() + RETRY_DELAY };
         self.site
             .set_problem(&self.session.address, Some(LinkProblem { state, text: text.to_owned() }));
-        lock(&self.site.progress).source = None;
+        self.site.progress.lock().source = None;
     }
 
     fn store_divergence(&self, has_diverged: bool) -> Result<()> {
-        let inbox = lock(&self.site.flags().inbox);
+        let inbox = self.site.flags().inbox.lock();
         match RoleFile::read(&self.site.data)? {
             Some(role) if role.has_diverged != has_diverged && !inbox.is_closed => {
                 RoleFile { has_diverged, ..role }.write(&store::Disk, &self.site.data)
@@ -268,11 +267,11 @@ impl<'a> Follower<'a> {
     fn handle_frames(&mut self, frames: &[u8]) -> Result<()> {
         ensure!(matches!(self.step, Step::Following), "it has sent frames without a request");
         let flags = self.site.flags();
-        let mut inbox = lock(&flags.inbox);
+        let mut inbox = flags.inbox.lock();
         while inbox.frames.len() > INBOX_BYTES_MAX && !inbox.is_closed {
             drop(inbox);
             thread::sleep(Duration::from_millis(1));
-            inbox = lock(&flags.inbox);
+            inbox = flags.inbox.lock();
         }
         ensure!(!inbox.is_closed, "this node no longer follows");
         inbox.frames.extend_from_slice(frames);
@@ -285,7 +284,7 @@ impl<'a> Follower<'a> {
     /// Only a leader knows for sure where the log ends. Another node counts if no leader is linked.
     fn represents_primary(&self, status: &PeerStatus) -> bool {
         let has_leader =
-            lock(&self.site.peers).statuses().any(|other| other.is_leader && other.is_trading());
+            self.site.peers.lock().statuses().any(|other| other.is_leader && other.is_trading());
         !status.is_standby()
             && !self.site.flags().epochs().replaces(&status.epochs)
             && (status.is_leader || !has_leader)
@@ -305,7 +304,7 @@ impl<'a> Follower<'a> {
         } else {
             return;
         };
-        let mut progress = lock(&self.site.progress);
+        let mut progress = self.site.progress.lock();
         if matches!(progress.source, Some((_, FollowState::Following))) {
             progress.primary_sequence = sequence;
             progress.lag.add_heartbeat(sent_at, position);
@@ -334,6 +333,6 @@ impl<'a> Follower<'a> {
 
 impl Drop for Follower<'_> {
     fn drop(&mut self) {
-        lock(&self.site.progress).source.take_if(|(number, _)| *number == self.session.number);
+        self.site.progress.lock().source.take_if(|(number, _)| *number == self.session.number);
     }
 }

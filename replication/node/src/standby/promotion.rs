@@ -16,7 +16,6 @@ use super::messages::PeerStatus;
 use super::peers::is_fenced_for;
 use super::role_file::RoleFile;
 use super::site::{PromotionProgress, Site};
-use crate::cluster::status::lock;
 
 /// A standby that has just started or lost its link gets this long to connect.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -28,8 +27,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(1);
 impl Site {
     /// Blocks until the promotion is executed. A standby then [needs a restart](Site::needs_restart).
     pub fn promote(&self, force: bool) -> Result<Promotion> {
-        let mut progress =
-            self.promotion.try_lock().ok().context("a promotion is running already")?;
+        let mut progress = self.promotion.try_lock().context("a promotion is running already")?;
         let epochs = self.flags().epochs();
         match self.flags().standby_id() {
             Some(id) if epochs.contains(id) => {}
@@ -111,16 +109,16 @@ impl Site {
     pub(super) fn takeover(&self) -> Takeover {
         let own = self.flags().epochs();
         if self.flags().role() == SiteRole::Fenced {
-            return lock(&self.peers).takeover_from(&own);
+            return self.peers.lock().takeover_from(&own);
         }
         let Some(id) = self.flags().standby_id().filter(|id| !own.contains(*id)) else {
             return Takeover::Unknown;
         };
         let is_announced =
-            lock(&self.peers).statuses().any(|status| is_fenced_for(&status.epochs, id));
+            self.peers.lock().statuses().any(|status| is_fenced_for(&status.epochs, id));
         if is_announced || is_fenced_for(&own, id) {
             Takeover::Unfinished
-        } else if lock(&self.progress).fence_requested_at.is_some() {
+        } else if self.progress.lock().fence_requested_at.is_some() {
             Takeover::Requested
         } else {
             Takeover::Unknown
@@ -142,7 +140,7 @@ impl Site {
         }
         let own = self.flags().epochs();
         ensure!(
-            !lock(&self.peers).statuses().any(|status| status.epochs.replaces(&own)),
+            !self.peers.lock().statuses().any(|status| status.epochs.replaces(&own)),
             "the primary was forced to trade again: repeat the command"
         );
         Ok(())
@@ -171,8 +169,8 @@ impl Site {
 
     /// The last status of the node whose frames this standby gets.
     fn source(&self) -> Option<PeerStatus> {
-        let (number, FollowState::Following) = lock(&self.progress).source? else { return None };
-        Some(lock(&self.peers).get(number)?.status.clone())
+        let (number, FollowState::Following) = self.progress.lock().source? else { return None };
+        Some(self.peers.lock().get(number)?.status.clone())
     }
 
     fn begin_epoch(&self, epoch: u64, cause: PromotionCause) -> Result<()> {

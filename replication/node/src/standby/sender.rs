@@ -16,7 +16,6 @@ use super::sent_points::{SentPoints, was_sent};
 use super::session::Session;
 use super::site::Site;
 use crate::cluster::received_snapshot;
-use crate::cluster::status::lock;
 
 /// Frames are collected for this long, which bounds the primary's work for each of them.
 const BATCH_INTERVAL: Duration = Duration::from_millis(20);
@@ -52,7 +51,7 @@ pub(super) fn serve(mut session: Session<'_>) -> Result<()> {
             Some(Message::Status(status)) => {
                 received_position = status.position;
                 standby = status.standby_id;
-                lock(&site.flags().retention_holds).update(&status);
+                site.flags().retention_holds.lock().update(&status);
             }
             Some(Message::Compare(point)) => {
                 session.queue(&Message::Compared(find(site, point)?.0))?;
@@ -153,13 +152,13 @@ fn snapshot(site: &Site, standby: u64) -> Result<Vec<u8>> {
     let readers = &site.readers;
     let first = segment::first_tail(readers.storage.as_ref(), &readers.log, LogKind::Commands)?;
     let holds = &site.flags().retention_holds;
-    lock(holds).hold(standby, first.position);
+    holds.lock().hold(standby, first.position);
     let bytes = site.snapshots.state(first.index + 1)?;
     ensure!(
         !bytes.is_empty(),
         "there is no snapshot to send: take one with POST /admin/v1/snapshot"
     );
     let position = received_snapshot::commands_position(&bytes)?;
-    lock(holds).hold(standby, position);
+    holds.lock().hold(standby, position);
     Ok(bytes)
 }

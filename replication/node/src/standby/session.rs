@@ -12,7 +12,6 @@ use super::differences::PeerSetup;
 use super::messages::{Message, PeerStatus};
 use super::peers::Peer;
 use super::site::Site;
-use crate::cluster::status::lock;
 
 pub(super) struct Session<'a> {
     pub(super) site: &'a Site,
@@ -107,7 +106,7 @@ impl<'a> Session<'a> {
         }
         self.record_setup(status);
         let peer = Peer { address: self.address.clone(), status: status.clone(), heard_at: now };
-        lock(&self.site.peers).update(self.number, peer);
+        self.site.peers.lock().update(self.number, peer);
         self.update_split();
         self.site.note_former_primary(&status.epochs);
         if status.epochs.replaces(&self.site.flags().epochs()) {
@@ -146,7 +145,7 @@ impl<'a> Session<'a> {
 
     fn update_split(&self) {
         let flags = self.site.flags();
-        let peers = lock(&self.site.peers);
+        let peers = self.site.peers.lock();
         let is_split = flags.role() == SiteRole::Primary && peers.is_split_from(&flags.epochs());
         flags.is_split.store(is_split, Ordering::Relaxed);
     }
@@ -154,7 +153,7 @@ impl<'a> Session<'a> {
 
 impl Drop for Session<'_> {
     fn drop(&mut self) {
-        lock(&self.site.peers).remove(self.number);
+        self.site.peers.lock().remove(self.number);
         self.update_split();
     }
 }

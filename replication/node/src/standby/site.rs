@@ -3,12 +3,13 @@
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use anyhow::Result;
 use bus::{Readers, Waker};
+use parking_lot::Mutex;
 use protocol::epoch::Epochs;
 use status::{FollowState, Promotion, SiteRole, SiteState, StandbyState};
 use store::runtime::CursorPosition;
@@ -23,7 +24,7 @@ use super::messages::PeerStatus;
 use super::peers::Peers;
 use super::role_file::RoleFile;
 use crate::cluster::snapshot_transfer::SnapshotSource;
-use crate::cluster::status::{ClusterStatus, lock};
+use crate::cluster::status::ClusterStatus;
 use crate::flags::Flags;
 use crate::pipeline::handle::NodeHandle;
 use crate::pipeline::threads::RunningNode;
@@ -181,7 +182,7 @@ impl Site {
     }
 
     fn measured_lag(&self) -> Option<Duration> {
-        lock(&self.progress).lag.at(Instant::now(), self.durable_end())
+        self.progress.lock().lag.at(Instant::now(), self.durable_end())
     }
 
     /// `None` unless this is a standby. Before it has caught up, the lag is the age of its last command.
@@ -215,15 +216,15 @@ impl Site {
 
     /// A standby with a difference needs `--force`.
     pub(super) fn differences(&self) -> Vec<String> {
-        let mut differences = lock(&self.differences_from_primary).clone();
-        differences.extend_from_slice(&lock(&self.differences_from_log));
+        let mut differences = self.differences_from_primary.lock().clone();
+        differences.extend_from_slice(&self.differences_from_log.lock());
         differences
     }
 
     /// Gives this standby a new id. A copy of its folder has the old one, and would take a promotion with that id for
     /// its own.
     pub(super) fn renew_id(&self) -> Result<u64> {
-        let _inbox = lock(&self.flags().inbox);
+        let _inbox = self.flags().inbox.lock();
         let has_diverged = RoleFile::read(&self.data)?.is_some_and(|role| role.has_diverged);
         let role = RoleFile { has_diverged, ..RoleFile::new()? };
         role.write(&store::Disk, &self.data)?;
@@ -274,7 +275,7 @@ impl Site {
     pub(super) fn set_problem(&self, address: &str, problem: Option<LinkProblem>) {
         // Its own promotion ends each link of a standby.
         let problem = problem.filter(|_| !self.needs_restart());
-        let problems = &mut lock(&self.progress).problems;
+        let problems = &mut self.progress.lock().problems;
         let Some(problem) = problem else {
             problems.remove(address);
             return;
@@ -289,14 +290,14 @@ impl Site {
         let id = self.flags().standby_id()?;
         let lag = self.lag()?;
         let applied = self.cursor(CursorKind::Applied).sequence;
-        let progress = lock(&self.progress);
+        let progress = self.progress.lock();
         let source = progress.source.filter(|(_, state)| *state != FollowState::Disconnected);
         let mut states = progress.problems.values().map(|problem| problem.state);
         let lasting = states.find(|state| *state != FollowState::Disconnected);
         let state = source.map(|(_, state)| state).or(lasting).unwrap_or_default();
         let behind_commands = progress.primary_sequence.saturating_sub(applied);
         drop(progress);
-        let peers = lock(&self.peers);
+        let peers = self.peers.lock();
         let address = source.and_then(|(number, _)| Some(peers.get(number)?.address.clone()));
         Some(StandbyState { id, address, state, lag, behind_commands })
     }
@@ -306,7 +307,7 @@ impl Site {
         let epochs = self.flags().epochs();
         let sequence = self.cursor(CursorKind::Applied).sequence;
         let has_standbys = self.config.listen.is_some() && role != SiteRole::Standby;
-        let standbys = has_standbys.then(|| lock(&self.peers).standbys(sequence, &epochs));
+        let standbys = has_standbys.then(|| self.peers.lock().standbys(sequence, &epochs));
         SiteState {
             role,
             sequence,
@@ -325,7 +326,7 @@ impl Site {
         if self.flags().role() == SiteRole::Standby && self.config.of.is_empty() {
             return vec!["standby: set standby.of to the addresses of the primary".to_owned()];
         }
-        let progress = lock(&self.progress);
+        let progress = self.progress.lock();
         let problems = progress.problems.iter();
         problems.map(|(address, problem)| format!("standby: {address}: {}", problem.text)).collect()
     }
@@ -342,13 +343,13 @@ impl Site {
             is_current: cluster
                 .is_none_or(|log| log.leadership.leader.is_some() && !log.is_catching_up),
             is_leader: cluster.is_none_or(|log| log.is_leader),
-            sees_split: lock(&self.peers).are_split(),
+            sees_split: self.peers.lock().are_split(),
             rules: self.node_flags.rules.load(Ordering::Relaxed).into(),
             position: committed.position,
             sequence: committed.sequence,
             state: own.state,
             lag: own.lag,
-            hash: *lock(&flags.hash),
+            hash: *flags.hash.lock(),
             epochs: flags.epochs(),
             listen_port: self.config.listen.map_or(0, |address| address.port().into()),
             ..PeerStatus::default()
@@ -357,7 +358,7 @@ impl Site {
 }
 
 fn log_and_store(differences: Vec<String>, stored: &Mutex<Vec<String>>) {
-    let mut stored = lock(stored);
+    let mut stored = stored.lock();
     for new in differences.iter().filter(|difference| !stored.contains(difference)) {
         warn!("{new}");
     }

@@ -8,7 +8,6 @@ use tracing::{info, warn};
 
 use super::site::Site;
 use crate::cluster::received_snapshot;
-use crate::cluster::status::lock;
 use crate::copy::copy_commands;
 use crate::offline::Folder;
 
@@ -27,7 +26,7 @@ impl<'a> SnapshotFetch<'a> {
     /// For a log that the primary does not recognize. It lacks the newest of these commands if it was restored.
     pub(super) fn keep_commands(&self) -> Result<()> {
         let data = &self.site.data;
-        let last = lock(&self.site.flags().inbox).end.sequence;
+        let last = self.site.flags().inbox.lock().end.sequence;
         let kept = data.join(format!("before-snapshot-{last}"));
         let folder = Folder::open(data)?;
         let start = first_tail(folder.storage.as_ref(), &folder.data_dir.log, LogKind::Commands)?;
@@ -79,7 +78,7 @@ impl<'a> SnapshotFetch<'a> {
             return Ok(());
         }
         // The lock keeps a promotion out, whose log the next start would replace with this snapshot.
-        let mut inbox = lock(&self.site.flags().inbox);
+        let mut inbox = self.site.flags().inbox.lock();
         ensure!(!inbox.is_closed, "this node no longer follows");
         let storage = self.site.readers.storage.as_ref();
         let is_newer =
@@ -93,7 +92,7 @@ impl<'a> SnapshotFetch<'a> {
 
 impl Drop for SnapshotFetch<'_> {
     fn drop(&mut self) {
-        let pause = &mut lock(&self.site.progress).fetch_pause;
+        let pause = &mut self.site.progress.lock().fetch_pause;
         pause.begin();
     }
 }
