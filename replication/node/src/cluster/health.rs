@@ -59,7 +59,7 @@ pub struct IndexRange {
 }
 
 /// Keeps a new state hash with the last few.
-pub(super) fn remember(hashes: &mut VecDeque<StateHash>, hash: StateHash) {
+pub(crate) fn remember(hashes: &mut VecDeque<StateHash>, hash: StateHash) {
     if hashes.len() == HASHES {
         hashes.pop_front();
     }

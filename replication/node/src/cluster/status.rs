@@ -9,7 +9,7 @@ use protocol::rules::RULES_PREVIOUS_RELEASE;
 use replication::{MemberStatus, NodeId};
 use status::Lag;
 
-use super::health::{Health, StateHash, remember};
+use super::health::{Health, StateHash};
 use super::view::ClusterView;
 
 /// An operator's request to the log's thread.
@@ -25,26 +25,29 @@ pub(crate) enum Request {
 /// The log's thread must never block, so it only tries the locks: their holder may have been descheduled.
 #[derive(Default)]
 pub(crate) struct ClusterStatus {
-    pub(super) view: Mutex<ClusterView>,
+    pub(crate) view: Mutex<ClusterView>,
     /// Only the newest request is kept. The requester checks whether it took effect.
-    pub(super) request: Mutex<Option<Request>>,
+    pub(crate) request: Mutex<Option<Request>>,
     pub(super) read_requested: AtomicU64,
     /// The id of the newest completed read index request, and its result.
     pub(super) read_completed: AtomicU64,
     pub(super) sequence: AtomicU64,
-    pub(super) is_leaderless: AtomicBool,
-    pub(super) is_split: AtomicBool,
+    /// There has been no leader for at least a second.
+    pub(crate) is_leaderless: AtomicBool,
+    /// This node and another one follow different leaders, with different histories.
+    pub(crate) is_split: AtomicBool,
     /// Readers compare it with their clock, because the log's thread may be blocked.
     pub(super) confirmation: Mutex<Option<Confirmation>>,
     /// The hash of this node's configuration of the venue.
     venue: AtomicU64,
     secrets: AtomicU64,
     /// This node's last few state hashes.
-    pub(super) hashes: Mutex<Hashes>,
+    pub(crate) hashes: Mutex<Hashes>,
     pub(super) others: Mutex<Others>,
     /// The text that this node's gateway sends to the other gateways, and whether it has changed.
-    pub(super) announcement: Mutex<(String, bool)>,
-    pub(super) announcements: Mutex<BTreeMap<NodeId, String>>,
+    pub(crate) announcement: Mutex<(String, bool)>,
+    /// The newest text of each other node, until the gateway takes it.
+    pub(crate) announcements: Mutex<BTreeMap<NodeId, String>>,
 }
 
 /// The last proof that this node has kept up with its cluster.
@@ -63,11 +66,6 @@ pub(crate) type Others = BTreeMap<NodeId, Health>;
 impl ClusterStatus {
     pub(crate) fn view(&self) -> ClusterView {
         self.view.lock().clone()
-    }
-
-    /// The part of the view that is about this node's log.
-    pub(crate) fn log_status(&self) -> replication::Status {
-        self.view.lock().status
     }
 
     /// The latest health reports of the other nodes.
@@ -119,21 +117,6 @@ impl ClusterStatus {
         view.members.iter().all(is_same)
     }
 
-    /// Sets the text that is sent to the other nodes, at once and then with each ping.
-    pub(crate) fn announce(&self, text: String) {
-        *self.announcement.lock() = (text, true);
-    }
-
-    /// Takes the newest text of each node that has sent one since the last call.
-    pub(crate) fn take_announcements(&self) -> Vec<String> {
-        std::mem::take(&mut *self.announcements.lock()).into_values().collect()
-    }
-
-    /// Records a new state hash.
-    pub(crate) fn record_state_hash(&self, hash: StateHash) {
-        remember(&mut self.hashes.lock(), hash);
-    }
-
     /// Starts a read index request, and returns its id.
     pub(crate) fn request_read_index(&self) -> u64 {
         self.read_requested.fetch_add(1, Ordering::AcqRel) + 1
@@ -146,25 +129,11 @@ impl ClusterStatus {
         is_complete.then(|| self.sequence.load(Ordering::Acquire))
     }
 
-    /// Whether there has been no leader for at least a second.
-    pub(crate) fn is_leaderless(&self) -> bool {
-        self.is_leaderless.load(Ordering::Relaxed)
-    }
-
     pub(crate) fn lag(&self) -> Lag {
         let confirmation = *self.confirmation.lock();
         confirmation.map_or(Lag::UNKNOWN, |Confirmation { as_of, lag_max }| Lag {
             time: as_of.elapsed(),
             max: lag_max,
         })
-    }
-
-    /// Whether this node and another one follow different leaders, with different histories.
-    pub(crate) fn is_split(&self) -> bool {
-        self.is_split.load(Ordering::Relaxed)
-    }
-
-    pub(crate) fn request(&self, request: Request) {
-        *self.request.lock() = Some(request);
     }
 }

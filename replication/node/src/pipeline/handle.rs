@@ -13,8 +13,7 @@ use store::{CursorKind, CursorsReader};
 
 use super::fused::{FusedStages, PolledStages};
 use super::stage::{APPLY, EngineThread, FULL, HUNG, INGEST, MISSING, Requests};
-use crate::cluster::health::Health;
-use crate::cluster::health::MISSING_SOURCES_MAX;
+use crate::cluster::health::{Health, MISSING_SOURCES_MAX, remember};
 use crate::cluster::status::{ClusterStatus, Request};
 use crate::cluster::view::ClusterView;
 use crate::flags::Flags;
@@ -70,13 +69,14 @@ impl NodeHandle {
     /// Sets the text that is sent to the other nodes, at once and then with each ping.
     pub fn announce(&self, text: String) {
         if let Some(cluster_status) = &self.cluster_status {
-            cluster_status.announce(text);
+            *cluster_status.announcement.lock() = (text, true);
             self.waker.wake();
         }
     }
 
     pub fn take_announcements(&self) -> Vec<String> {
-        self.cluster_status.as_deref().map(ClusterStatus::take_announcements).unwrap_or_default()
+        let Some(cluster_status) = &self.cluster_status else { return Vec::new() };
+        std::mem::take(&mut *cluster_status.announcements.lock()).into_values().collect()
     }
 
     /// Whether all nodes have reported the same configuration of the venue.
@@ -87,7 +87,7 @@ impl NodeHandle {
     /// Records the state hash after that command, for comparison with the other nodes.
     pub fn record_state_hash(&self, sequence: u64, hash: u64) {
         if let Some(cluster_status) = &self.cluster_status {
-            cluster_status.record_state_hash((sequence, hash));
+            remember(&mut cluster_status.hashes.lock(), (sequence, hash));
         }
     }
 
@@ -108,7 +108,9 @@ impl NodeHandle {
 
     /// Whether there has been no leader for at least a second.
     pub fn is_leaderless(&self) -> bool {
-        self.cluster_status.as_deref().is_some_and(ClusterStatus::is_leaderless)
+        self.cluster_status
+            .as_ref()
+            .is_some_and(|status| status.is_leaderless.load(Ordering::Relaxed))
     }
 
     /// How far this node is behind its cluster. A single node is never behind.
@@ -118,23 +120,23 @@ impl NodeHandle {
 
     /// Requests a leadership transfer. The cluster view shows whether it took effect.
     pub fn hand_over(&self, to: NodeId) {
-        if let Some(cluster_status) = &self.cluster_status {
-            cluster_status.request(Request::HandOver(to));
-            self.waker.wake();
-        }
+        self.request(Request::HandOver(to));
     }
 
     /// Asks the leader to remove a node from the cluster. The cluster view shows whether it took effect.
     pub fn remove(&self, node: NodeId) {
-        if let Some(cluster_status) = &self.cluster_status {
-            cluster_status.request(Request::Remove(node));
-        }
+        self.request(Request::Remove(node));
     }
 
     /// After a lost majority, has that node begin a new history from its log.
     pub fn recover_at(&self, node: NodeId) {
+        self.request(Request::RecoverAt(node));
+    }
+
+    fn request(&self, request: Request) {
         if let Some(cluster_status) = &self.cluster_status {
-            cluster_status.request(Request::RecoverAt(node));
+            *cluster_status.request.lock() = Some(request);
+            self.waker.wake();
         }
     }
 
@@ -167,7 +169,10 @@ impl NodeHandle {
     /// Whether another node or site trades too, on a log that has diverged from this one.
     pub fn is_split(&self) -> bool {
         self.flags.site.is_split.load(Ordering::Relaxed)
-            || self.cluster_status.as_deref().is_some_and(ClusterStatus::is_split)
+            || self
+                .cluster_status
+                .as_ref()
+                .is_some_and(|status| status.is_split.load(Ordering::Relaxed))
     }
 
     #[inline]

@@ -24,7 +24,6 @@ use super::messages::PeerStatus;
 use super::peers::Peers;
 use super::role_file::RoleFile;
 use crate::cluster::snapshot_transfer::SnapshotSource;
-use crate::cluster::status::ClusterStatus;
 use crate::flags::Flags;
 use crate::pipeline::handle::NodeHandle;
 use crate::pipeline::threads::RunningNode;
@@ -336,7 +335,7 @@ impl Site {
         let flags = self.flags();
         flags.wants_hash.store(true, Ordering::Relaxed);
         let committed = self.cursor(CursorKind::Committed);
-        let cluster = self.node.cluster_status.as_deref().map(ClusterStatus::log_status);
+        let cluster = self.node.cluster_status.as_ref().map(|cluster| cluster.view.lock().status);
         let own = self.own_state().unwrap_or_default();
         PeerStatus {
             standby_id: own.id,
