@@ -73,20 +73,17 @@ impl Sealer {
     /// The caller holds the directory's lock. A crash in between leaves no half-written key: the
     /// file gets its name once it is complete and on disk.
     pub fn open_or_create(directory: &Path) -> Result<Sealer> {
-        let path = directory.join(FILE_NAME);
-        match read_key(&path) {
-            Err(error) if is_missing(&error) => write_key(directory, &random_bytes()?)?,
-            read => return Ok(Sealer::in_memory(read?)),
+        if let Some(sealer) = Sealer::open(directory)? {
+            return Ok(sealer);
         }
-        Ok(Sealer::in_memory(read_key(&path)?))
+        let key = random_bytes()?;
+        write_key(directory, &key)?;
+        Ok(Sealer::in_memory(key))
     }
 
     /// The sealer of a data directory that has one; writes nothing.
     pub fn open(directory: &Path) -> Result<Option<Sealer>> {
-        match read_key(&directory.join(FILE_NAME)) {
-            Err(error) if is_missing(&error) => Ok(None),
-            read => Ok(Some(Sealer::in_memory(read?))),
-        }
+        Ok(read_key(&directory.join(FILE_NAME))?.map(Sealer::in_memory))
     }
 
     /// The sealer of a cluster member. All nodes share one key, so none may generate its own.
@@ -159,10 +156,7 @@ impl Sealer {
 
 /// Copies the key of a data directory to another one, if there is one.
 pub fn copy_key(from: &Path, to: &Path) -> Result<()> {
-    match read_key(&from.join(FILE_NAME)) {
-        Err(error) if is_missing(&error) => Ok(()),
-        key => write_key(to, &key?),
-    }
+    read_key(&from.join(FILE_NAME))?.map_or(Ok(()), |key| write_key(to, &key))
 }
 
 /// The key that authenticates links between nodes.
@@ -172,14 +166,13 @@ pub fn link_key(directory: &Path) -> Result<LinkKey> {
 
 fn read_shared_key(directory: &Path) -> Result<[u8; SECRET_KEY_LENGTH]> {
     let path = directory.join(FILE_NAME);
-    match read_key(&path) {
-        Err(error) if is_missing(&error) => bail!(
+    read_key(&path)?.with_context(|| {
+        format!(
             "there is no {}: copy that file from the data folder of another node, or make this one \
              the first with `outcry cluster begin`",
             path.display()
-        ),
-        read => read,
-    }
+        )
+    })
 }
 
 /// Random bytes from the system, for keys and for the seed of a log.
@@ -189,13 +182,13 @@ pub fn random_bytes<const N: usize>() -> Result<[u8; N]> {
     Ok(bytes)
 }
 
-fn is_missing(error: &anyhow::Error) -> bool {
-    error.downcast_ref::<io::Error>().is_some_and(|error| error.kind() == ErrorKind::NotFound)
-}
-
-fn read_key(path: &Path) -> Result<[u8; SECRET_KEY_LENGTH]> {
+/// Returns `None` if there is no such file.
+fn read_key(path: &Path) -> Result<Option<[u8; SECRET_KEY_LENGTH]>> {
     let shown = path.display();
-    let mut file = File::open(path).with_context(|| format!("cannot open {shown}"))?;
+    let mut file = match File::open(path) {
+        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
+        opened => opened.with_context(|| format!("cannot open {shown}"))?,
+    };
     let found = file.metadata().with_context(|| format!("cannot look at {shown}"))?;
     ensure!(found.is_file(), "{shown} is not a file");
     let mode = found.permissions().mode() & 0o777;
@@ -211,7 +204,7 @@ fn read_key(path: &Path) -> Result<[u8; SECRET_KEY_LENGTH]> {
     );
     let mut key = [0; SECRET_KEY_LENGTH];
     file.read_exact(&mut key).with_context(|| format!("cannot read {shown}"))?;
-    Ok(key)
+    Ok(Some(key))
 }
 
 pub fn write_key(directory: &Path, key: &[u8; SECRET_KEY_LENGTH]) -> Result<()> {
