@@ -83,6 +83,7 @@ pub struct ClusterOptions {
     pub random: u64,
     /// The record of a command that precedes all others in each term that this node leads, unless the log is empty.
     pub first_command: Option<Vec<u8>>,
+    pub(crate) faults: FaultInjector,
 }
 
 impl ClusterOptions {
@@ -94,6 +95,7 @@ impl ClusterOptions {
             proposal_queue_bytes_max: 2 << 20,
             random,
             first_command: None,
+            faults: FaultInjector::default(),
         }
     }
 }
@@ -149,7 +151,6 @@ impl Cluster {
         random: Random,
         options: &ClusterOptions,
         now: ClockReading,
-        faults: FaultInjector,
     ) -> Result<Cluster, Error> {
         let node = NodeId(options.log.identity.node);
         let mut cluster = Cluster {
@@ -160,7 +161,7 @@ impl Cluster {
             node,
             peers: BTreeMap::new(),
             now,
-            faults,
+            faults: options.faults,
             committed: FrameEnd::default(),
             catch_up_index: u64::MAX,
             election: Election::new(now.monotonic),

@@ -117,15 +117,11 @@ fn cluster_options(config: &ClusterConfig, log: CommandLogOptions) -> Result<Clu
         "this system provides no boot id: a node of a cluster needs durability sync"
     );
     let random = u64::from_le_bytes(random_bytes()?);
-    let proposal_queue_bytes_max = 2 * config.ring_bytes;
     let payload_length_max = log.payload_length_max.min(CLUSTER_BATCH_BYTES_MAX);
-    let log = CommandLogOptions { payload_length_max, ..log };
-    let first_command = Some(leader_join(log.identity.node.try_into()?));
-    Ok(ClusterOptions {
-        proposal_queue_bytes_max,
-        first_command,
-        ..ClusterOptions::new(log, random)
-    })
+    let mut options = ClusterOptions::new(CommandLogOptions { payload_length_max, ..log }, random);
+    options.proposal_queue_bytes_max = 2 * config.ring_bytes;
+    options.first_command = Some(leader_join(options.log.identity.node.try_into()?));
+    Ok(options)
 }
 
 /// Makes a data folder, new or old, the first node of a new cluster. Its entire log counts as committed.

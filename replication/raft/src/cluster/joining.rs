@@ -24,7 +24,7 @@ use crate::codec::{Greeting, PeerRejection};
 use crate::command_log::{CommandLog, CommandLogOptions};
 use crate::election::{ELECTION_TICKS, RANDOM_TICKS_MAX};
 use crate::entries::{Entries, RaftStorage};
-use crate::fault_injection::{Fault, FaultInjector};
+use crate::fault_injection::Fault;
 use crate::flush::Durability;
 use crate::members::{
     check_greeting, is_epoch, is_own_folder_a_copy, learn_starts, new_history_id, new_member_id,
@@ -50,14 +50,46 @@ impl Cluster {
         options: &ClusterOptions,
         now: ClockReading,
     ) -> Result<(Cluster, Recovery), Error> {
-        Cluster::open_with(
-            storage,
-            log_directory,
-            durable_directory,
-            options,
-            now,
-            FaultInjector::default(),
-        )
+        let has_log = has_segments(storage.as_ref(), log_directory)?;
+        let shared = Arc::clone(storage);
+        let (log, recovery) =
+            CommandLog::open(shared, log_directory, durable_directory, &options.log, now)?;
+        let mut random = Random::new(options.random);
+        let mut hard_state = open_hard_state(storage.as_ref(), durable_directory, &options.log)?;
+        finish_bootstrap(&log, &mut hard_state)?;
+        let mut facts = *hard_state.facts();
+        if facts.history == 0 && log.tail().index > 0 {
+            let what = "the log of this folder was written by a node alone: begin a cluster with it, \
+                        or empty the folder to join one";
+            return Err(Error::Cluster { what });
+        }
+        let members = log.facts().cluster.unwrap_or_default().members;
+        let keeps_id = options.faults.has(Fault::KeepsId) && facts.own.member != 0;
+        if (!has_log || may_have_lost_state(&facts, &options.log)) && !keeps_id {
+            let was_only_voter = members.voters().eq([facts.own.member]);
+            if members.voters().any(|voter| voter == facts.own.member) {
+                facts.lost_member = facts.own.member;
+            }
+            facts = with_new_member_id(facts, &mut random);
+            if was_only_voter {
+                // It was the only voter, so no other node has more of this log.
+                facts = new_history(&log, facts, &mut random, false)?;
+            }
+        }
+        facts.own.number += 1;
+        facts.own.nonce = random.number();
+        facts.boot_id = options.log.boot_id;
+        facts.is_durable = options.log.durability == Durability::Sync;
+        // This start must be on disk before any peer learns of it.
+        hard_state.store(&facts)?;
+        finish_bootstrap(&log, &mut hard_state)?;
+        let facts = *hard_state.facts();
+        let cluster = log.facts().cluster.unwrap_or_default();
+        let shared = Arc::clone(storage);
+        let entries = Entries::new(log, shared, log_directory.to_owned(), options.cache_bytes)?;
+        let raw = start_raft(Box::new(entries), &facts, &cluster, 0, options)?;
+        let cluster = Cluster::of((raw, hard_state, cluster), random, options, now)?;
+        Ok((cluster, recovery))
     }
 
     /// Makes this folder, new or old, the only voter of a new history. Its entire log counts as committed.
@@ -83,56 +115,6 @@ impl Cluster {
             ..facts
         })?;
         finish_bootstrap(&log, &mut hard_state)
-    }
-
-    pub(crate) fn open_with(
-        storage: &Arc<dyn Storage>,
-        log_directory: &Path,
-        durable_directory: &Path,
-        options: &ClusterOptions,
-        now: ClockReading,
-        faults: FaultInjector,
-    ) -> Result<(Cluster, Recovery), Error> {
-        let has_log = has_segments(storage.as_ref(), log_directory)?;
-        let shared = Arc::clone(storage);
-        let (log, recovery) =
-            CommandLog::open(shared, log_directory, durable_directory, &options.log, now)?;
-        let mut random = Random::new(options.random);
-        let mut hard_state = open_hard_state(storage.as_ref(), durable_directory, &options.log)?;
-        finish_bootstrap(&log, &mut hard_state)?;
-        let mut facts = *hard_state.facts();
-        if facts.history == 0 && log.tail().index > 0 {
-            let what = "the log of this folder was written by a node alone: begin a cluster with it, \
-                        or empty the folder to join one";
-            return Err(Error::Cluster { what });
-        }
-        let members = log.facts().cluster.unwrap_or_default().members;
-        let keeps_id = faults.has(Fault::KeepsId) && facts.own.member != 0;
-        if (!has_log || may_have_lost_state(&facts, &options.log)) && !keeps_id {
-            let was_only_voter = members.voters().eq([facts.own.member]);
-            if members.voters().any(|voter| voter == facts.own.member) {
-                facts.lost_member = facts.own.member;
-            }
-            facts = with_new_member_id(facts, &mut random);
-            if was_only_voter {
-                // It was the only voter, so no other node has more of this log.
-                facts = new_history(&log, facts, &mut random, false)?;
-            }
-        }
-        facts.own.number += 1;
-        facts.own.nonce = random.number();
-        facts.boot_id = options.log.boot_id;
-        facts.is_durable = options.log.durability == Durability::Sync;
-        // This start must be on disk before any peer learns of it.
-        hard_state.store(&facts)?;
-        finish_bootstrap(&log, &mut hard_state)?;
-        let facts = *hard_state.facts();
-        let cluster = log.facts().cluster.unwrap_or_default();
-        let shared = Arc::clone(storage);
-        let entries = Entries::new(log, shared, log_directory.to_owned(), options.cache_bytes)?;
-        let raw = start_raft(Box::new(entries), &facts, &cluster, 0, options)?;
-        let cluster = Cluster::of((raw, hard_state, cluster), random, options, now, faults)?;
-        Ok((cluster, recovery))
     }
 
     /// Marks the log as committed up to this command: it has events, even if the commit index was not stored.

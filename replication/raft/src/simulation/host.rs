@@ -215,6 +215,7 @@ impl Host {
         log.flush_thread = false;
         ClusterOptions {
             first_command: None,
+            faults: FaultInjector::default(),
             cache_bytes: 4 << 10,
             catch_up_bytes: CATCH_UP_BYTES,
             proposal_queue_bytes_max: 2 * WINDOW * 64,
@@ -271,10 +272,10 @@ impl Host {
     ) -> Result<(), Violation> {
         let storage = self.disk.shared();
         self.started_at = now;
-        let options = self.options(random);
+        let options = ClusterOptions { faults, ..self.options(random) };
         let (log, facts) = (Path::new(LOG), Path::new(FACTS));
         let reading = self.reading(now);
-        let opened = Cluster::open_with(&storage, log, facts, &options, reading, faults);
+        let opened = Cluster::open(&storage, log, facts, &options, reading);
         let opened = opened.and_then(|(mut cluster, _)| {
             if random.is_multiple_of(2) {
                 cluster.enable_batch_delay();

@@ -200,7 +200,9 @@ fn options(node: usize) -> ClusterOptions {
     log.payload_length_max = 2 << 10;
     log.uncommitted_bytes_max = 16 << 10;
     log.flush_thread = false;
-    ClusterOptions { cache_bytes: 4 << 10, ..ClusterOptions::new(log, node as u64) }
+    let mut options = ClusterOptions::new(log, node as u64);
+    options.cache_bytes = 4 << 10;
+    options
 }
 
 #[cfg(test)]
