@@ -264,10 +264,7 @@ impl Connection {
                     None => self.lost(error),
                 }
             }
-            _ => match self.check() {
-                Err(fanout_error) => fanout_error,
-                Ok(()) => self.lost(error),
-            },
+            _ => self.unless_lost(self.lost(error)),
         }
     }
 
@@ -328,19 +325,22 @@ impl Connection {
     }
 
     fn no_response(&self, why: &impl ToString) -> FanoutError {
-        match self.check() {
-            Err(fanout_error) => fanout_error,
-            Ok(()) => FanoutError::NoAnswer { stream: self.stream.clone(), why: why.to_string() },
-        }
+        self.unless_lost(FanoutError::NoAnswer {
+            stream: self.stream.clone(),
+            why: why.to_string(),
+        })
     }
 
     fn no_jetstream(&self, why: &impl ToString) -> FanoutError {
-        match self.check() {
-            Err(fanout_error) => fanout_error,
-            Ok(()) => {
-                FanoutError::NoJetStream { server: self.server.to_string(), why: why.to_string() }
-            }
-        }
+        self.unless_lost(FanoutError::NoJetStream {
+            server: self.server.to_string(),
+            why: why.to_string(),
+        })
+    }
+
+    /// An earlier error of the connection is the real cause.
+    fn unless_lost(&self, error: FanoutError) -> FanoutError {
+        self.check().err().unwrap_or(error)
     }
 
     fn lost(&self, why: &impl ToString) -> FanoutError {
