@@ -85,15 +85,18 @@ impl SnapshotSource {
     pub(crate) fn state(&self, first_index: u64) -> Result<Vec<u8>> {
         let SnapshotSource { storage, data_dir, request_snapshot } = self;
         let deadline = Instant::now() + NEW_SNAPSHOT_TIMEOUT;
-        let mut state = received_snapshot::export_with_history(storage, data_dir, first_index)?;
-        if state.is_none() {
+        loop {
+            let state = received_snapshot::export_with_history(storage, data_dir, first_index)?;
+            if let Some(state) = state {
+                return Ok(state);
+            }
+            if Instant::now() >= deadline {
+                return received_snapshot::export(storage, data_dir);
+            }
+            // One request is not enough: a snapshot gets no history while this node's gateway is starting.
             request_snapshot();
-        }
-        while state.is_none() && Instant::now() < deadline {
             thread::sleep(NEW_SNAPSHOT_POLL);
-            state = received_snapshot::export_with_history(storage, data_dir, first_index)?;
         }
-        state.map_or_else(|| received_snapshot::export(storage, data_dir), Ok)
     }
 }
 
@@ -285,6 +288,12 @@ impl SnapshotReceiver {
 
 #[cfg(test)]
 mod tests {
+    use std::sync::atomic::{AtomicU32, Ordering};
+
+    use bus::NodeFile;
+    use store::segment::Identity;
+    use store::{Disk, Durable, DurableFacts, SnapshotFacts, Snapshots};
+
     use super::*;
 
     const OTHER: NodeId = NodeId(2);
@@ -314,6 +323,32 @@ mod tests {
             receiver.handle_message(OTHER, &encode_part(snapshot, offset, &second)).unwrap();
         }
         assert_eq!(receiver.state(), Some(&second[..]));
+    }
+
+    #[test]
+    fn a_snapshot_is_requested_again_if_the_first_one_got_no_history() {
+        let folder = tempfile::tempdir().unwrap();
+        let identity = Identity { cluster: 1, node: 1 };
+        let shared_memory = folder.path().to_owned();
+        let file = NodeFile { identity, memory_log: None, shared_memory, in_cluster: false };
+        let data_dir = DataDir::of(folder.path(), &file);
+        Disk.create_directory(&data_dir.durable).unwrap();
+        let durable = DurableFacts { identity, ..DurableFacts::default() };
+        Durable::create(&Disk, &data_dir.durable, &durable).unwrap();
+        let [snapshots, views] = [&data_dir.snapshots, &data_dir.views]
+            .map(|path| Snapshots::open(Disk::shared(), path, identity).unwrap());
+        let requests = AtomicU32::new(0);
+        let request_snapshot = Arc::new(move || {
+            let sequence = u64::from(requests.fetch_add(1, Ordering::Relaxed)) + 1;
+            let facts = SnapshotFacts { identity, sequence, ..SnapshotFacts::default() };
+            snapshots.write(&facts, b"the engine").unwrap();
+            if sequence > 1 {
+                views.write(&facts, b"the history").unwrap();
+            }
+        });
+        let source = SnapshotSource { storage: Disk::shared(), data_dir, request_snapshot };
+        let state = source.state(1).unwrap();
+        assert!(state.array_windows().any(|bytes| bytes == b"the history"));
     }
 
     #[test]
