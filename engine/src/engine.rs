@@ -322,7 +322,7 @@ impl Engine {
             self.run_consequences(before, out);
             let stage = if is_tick { PriceStage::Settled } else { PriceStage::Moving };
             self.run_liquidations(stage, before, out);
-        } else if !self.traded.is_empty() {
+        } else if !self.traded.is_empty() || !self.short_sales.closing_fills.is_empty() {
             self.run_consequences(before, out);
         }
         if !header.is_order && result.is_ok() && !self.is_fenced() {
@@ -341,6 +341,7 @@ impl Engine {
         if self.has_due_orders() {
             self.run_triggers(before, out);
         }
+        self.withdraw_leftover_exits(out);
         self.repay_loans(out);
         assert!(self.traded.is_empty(), "nobody looked at the trades of command {}", self.sequence);
     }
@@ -558,6 +559,7 @@ impl Engine {
     pub(crate) fn run_triggers(&mut self, before: u32, out: &mut EventBuffer) {
         let mut halted = Vec::new();
         while out.count().wrapping_sub(before) <= EVENTS_PER_COMMAND_MAX {
+            self.withdraw_leftover_exits(out);
             let Some(order) = self.triggered.pop_front() else {
                 if !self.run_next_algo(out) {
                     break;

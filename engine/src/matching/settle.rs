@@ -50,6 +50,9 @@ impl Engine {
             asset,
             paid_from: None,
         });
+        if self.may_sell_short(account) {
+            self.note_closing_fill(index);
+        }
         let cold = self.orders.cold(index);
         debug_assert!(cold.executed >= trade.quantity, "a fill of order {order} does not count");
         let event = OrderFilled {

@@ -5,7 +5,7 @@ use crate::engine::Engine;
 use crate::event_buffer::EventBuffer;
 use crate::matching::order_index::OrderIndex;
 use crate::matching::plan::Remaining;
-use crate::matching::slab::with_commission;
+use crate::matching::slab::{Order, with_commission};
 use crate::order_manager::draft::Draft;
 use crate::order_manager::ledger::Entry;
 use crate::order_manager::orders::Owner;
@@ -87,12 +87,12 @@ impl Engine {
         self.hold_and_begin(index, out);
     }
 
-    /// Takes from an owner's orders, of one side or of both, all that does not reduce its position. Older rules take
+    /// Takes from an owner's affected orders all that does not reduce its position. Older rules take
     /// everything. A buy-in stays.
     pub(super) fn withdraw_orders(
         &mut self,
         owner: Option<u32>,
-        side: Option<Side>,
+        is_affected: impl Fn(&Order) -> bool,
         reason: CloseReason,
         out: &mut EventBuffer,
     ) {
@@ -102,7 +102,7 @@ impl Engine {
         let mut affected = Vec::new();
         for index in self.orders.iter_of_owner(owner) {
             let order = self.orders.get(index);
-            if side.is_none_or(|side| side == order.side) && Some(order.id) != buy_in {
+            if is_affected(order) && Some(order.id) != buy_in {
                 affected.push(order.id);
             }
         }

@@ -8,6 +8,7 @@ mod counted_orders;
 mod counting;
 mod day_end;
 mod forced_orders;
+mod leftover_exits;
 mod loans;
 pub(crate) mod margin;
 mod margin_calls;

@@ -114,7 +114,10 @@ impl Engine {
 
     /// Returns a description of the first invariant that is violated.
     pub(crate) fn check_short_sales(&self) -> Result<(), String> {
-        if !self.short_sales.due_for_check.is_empty() || !self.ledger.changed_debtors.is_empty() {
+        if !self.short_sales.due_for_check.is_empty()
+            || !self.short_sales.closing_fills.is_empty()
+            || !self.ledger.changed_debtors.is_empty()
+        {
             return Err("a command has left margins unchecked or loans unpaid".into());
         }
         for (asset, loans) in &self.short_sales.loans {

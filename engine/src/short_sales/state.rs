@@ -6,7 +6,7 @@ use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
 use core::cell::Cell;
 use protocol::short_sales::{BuyInSet, MarginCalled, MarginRates};
-use protocol::{AccountId, Amount, AssetId, InstrumentId, Price};
+use protocol::{AccountId, Amount, AssetId, InstrumentId, Price, Side};
 
 #[derive(Debug, Default)]
 pub(crate) struct ShortSales {
@@ -17,6 +17,8 @@ pub(crate) struct ShortSales {
     pub(super) calls: BTreeMap<(AccountId, AssetId), MarginCalled>,
     /// The accounts whose maintenance margin is due, each with a currency. Empty between commands.
     pub(super) due_for_check: BTreeSet<(AccountId, AssetId)>,
+    /// The fills after which orders may be left over. Empty between commands.
+    pub(crate) closing_fills: BTreeMap<(AccountId, InstrumentId, Side), ClosingFills>,
     /// Derived from the definitions: the stock of each asset that is the shares of one.
     pub(super) stock_by_shares: BTreeMap<AssetId, InstrumentId>,
     /// Derived from the ledger: the loans of each asset that anybody has borrowed.
@@ -25,6 +27,13 @@ pub(crate) struct ShortSales {
     pub(super) stocks: BTreeMap<AccountId, Vec<AccountStock>>,
     /// Derived from the orders of those stocks, by owner. Empty under rules 21, which visit the orders.
     pub(super) counted: BTreeMap<u32, CountedOrders>,
+}
+
+/// The fills of one side that have made a position smaller.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct ClosingFills {
+    pub(super) closable_before: Amount,
+    pub(super) has_buy_in: bool,
 }
 
 #[derive(Debug, Default, PartialEq, Eq)]

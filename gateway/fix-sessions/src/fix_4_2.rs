@@ -20,7 +20,7 @@ pub(crate) const MARKET_ON_CLOSE: u8 = b'5';
 pub(crate) const LIMIT_ON_CLOSE: u8 = b'B';
 
 /// In FIX 4.2 an order expires only when its time is over. For these reasons it is canceled.
-const CANCELING_REASONS: [CloseReason; 7] = [
+const CANCELING_REASONS: [CloseReason; 8] = [
     CloseReason::ImmediateOrCancel,
     CloseReason::FillOrKill,
     CloseReason::NoLiquidity,
@@ -28,6 +28,7 @@ const CANCELING_REASONS: [CloseReason; 7] = [
     CloseReason::Exchange,
     CloseReason::MarginCall,
     CloseReason::Recall,
+    CloseReason::ReduceOnly,
 ];
 
 /// FIX 4.2 ends with this tag.

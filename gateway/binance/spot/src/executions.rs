@@ -39,16 +39,14 @@ pub(crate) const fn expiry_reason(order: &Order) -> Option<&'static str> {
         CloseReason::Interrupted
         | CloseReason::Exchange
         | CloseReason::MarginCall
+        | CloseReason::ReduceOnly
         | CloseReason::Recall => Some("EXCHANGE_CANCELED"),
         CloseReason::Amended => Some("EXHAUSTED"),
         CloseReason::Requested | CloseReason::SelfTrade | CloseReason::Disconnected => None,
         // Binance has no value for these, and its clients reject an unknown one.
         CloseReason::EndOfDay | CloseReason::EndOfAuction | CloseReason::GoodTillDate => None,
         // Only orders on contracts close for these reasons.
-        CloseReason::ReduceOnly
-        | CloseReason::Liquidation
-        | CloseReason::Countdown
-        | CloseReason::Deleveraging => None,
+        CloseReason::Liquidation | CloseReason::Countdown | CloseReason::Deleveraging => None,
     }
 }
 

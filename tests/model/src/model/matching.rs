@@ -508,6 +508,7 @@ impl Model {
         let OrderRequest { account, instrument, side, .. } = order.request;
         let status = if is_filled { OrderStatus::Filled } else { OrderStatus::PartiallyFilled };
         let execution = self.next_execution(instrument);
+        self.note_closing_fill(order);
         self.emit(OrderFilled {
             order: order.id,
             account,

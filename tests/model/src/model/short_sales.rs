@@ -1,4 +1,4 @@
-//! Loans, margin, borrow fees and buy-ins. (§51 to §55, §57 and §58)
+//! Loans, margin, borrow fees and buy-ins. (§51 to §55, §57 to §59)
 
 use super::*;
 use protocol::RejectReason::*;
@@ -26,6 +26,14 @@ fn part_of(amount: i128, rate: u32) -> i128 {
 fn value_of(shares: i128, price: Price) -> i128 {
     let counted = shares.abs().min(Quantity::MAX.0.into());
     shares.signum() * notional(price, Quantity(counted as u64)).0
+}
+
+fn groups_of(side: Side) -> [(Side, u8); 3] {
+    [0, 1, 2].map(|number| (side, number))
+}
+
+fn all_groups() -> Vec<(Side, u8)> {
+    [groups_of(Side::Buy), groups_of(Side::Sell)].concat()
 }
 
 impl Model {
@@ -82,7 +90,7 @@ impl Model {
             };
             let kept =
                 if recall.quantity.is_zero() { 0 } else { allowed - i128::from(recall.quantity.0) };
-            self.withdraw_orders(account, instrument, &[Side::Sell], CloseReason::Recall);
+            self.withdraw_orders(account, instrument, &groups_of(Side::Sell), CloseReason::Recall);
             self.demand_buy_in(account, instrument, kept.max(0), BuyInCause::Recall);
         }
         Ok(())
@@ -480,7 +488,7 @@ impl Model {
         }
         self.emit(call);
         for stock in self.stocks_in(asset) {
-            self.withdraw_orders(account, stock, Side::ALL, CloseReason::MarginCall);
+            self.withdraw_orders(account, stock, &all_groups(), CloseReason::MarginCall);
             if self.rules < 22 {
                 self.demand_buy_in(account, stock, 0, BuyInCause::MarginCall);
             }
@@ -537,7 +545,7 @@ impl Model {
             return false;
         }
         let is_smaller = self.closable(account, instrument, side) < closable;
-        self.withdraw_orders(account, instrument, Side::ALL, CloseReason::MarginCall);
+        self.withdraw_orders(account, instrument, &all_groups(), CloseReason::MarginCall);
         self.run_triggers();
         is_smaller
     }
@@ -562,7 +570,7 @@ impl Model {
         &mut self,
         account: AccountId,
         stock: InstrumentId,
-        sides: &[Side],
+        groups: &[(Side, u8)],
         reason: CloseReason,
     ) {
         let mut orders = if self.rules >= 22 {
@@ -571,7 +579,7 @@ impl Model {
             self.open_orders(account, Some(stock))
         };
         let is_buy_in = |id| self.short_sales.buy_ins.values().any(|buy_in| buy_in.order == id);
-        orders.retain(|order| sides.contains(&order.request.side) && !is_buy_in(order.id));
+        orders.retain(|order| groups.contains(&self.order_group(order)) && !is_buy_in(order.id));
         let lot = i128::from(self.lot_size(stock));
         let mut kept: BTreeMap<(Side, u8), i128> = BTreeMap::new();
         for id in Vec::from_iter(orders.iter().map(|order| order.id)) {
@@ -588,6 +596,48 @@ impl Model {
             } else {
                 self.expire(id, OrderStatus::Expired, reason);
             }
+        }
+    }
+
+    // Leftover exits. (§59)
+
+    /// Runs before the fill is settled.
+    pub(super) fn note_closing_fill(&mut self, order: &Order) {
+        let OrderRequest { account, instrument, side, .. } = order.request;
+        if self.rules < 22 || !self.may_sell_short(account) || !self.is_stock(instrument) {
+            return;
+        }
+        let closable = self.closable(account, instrument, side);
+        let is_buy_in = self.short_sales.buy_ins.values().any(|buy_in| buy_in.order == order.id);
+        if closable > 0 {
+            let fills = self.short_sales.closed.entry((account, instrument, side));
+            let (_, has_buy_in) = fills.or_insert((closable, false));
+            *has_buy_in |= is_buy_in;
+        }
+    }
+
+    pub(super) fn withdraw_leftovers(&mut self) {
+        for (key, (before, has_buy_in)) in std::mem::take(&mut self.short_sales.closed) {
+            let (account, stock, side) = key;
+            let currency = self.instrument(stock).quote;
+            let margin = self.margin(account, currency, None);
+            let reason = if self.short_sales.calls.contains(&(account, currency)) {
+                CloseReason::MarginCall
+            } else if has_buy_in {
+                CloseReason::Recall
+            } else if margin.equity < part_of(margin.exposure, self.short_sales.rates.initial) {
+                CloseReason::ReduceOnly
+            } else {
+                continue;
+            };
+            let orders = self.counted_orders(account, stock, OrderId::NONE);
+            let mut groups = groups_of(side).to_vec();
+            groups.retain(|group| {
+                let own = orders.iter().filter(|order| self.order_group(order) == *group);
+                let quantity: i128 = own.map(|order| i128::from(order.remaining())).sum();
+                self.closable(account, stock, side) < quantity && quantity <= before
+            });
+            self.withdraw_orders(account, stock, &groups, reason);
         }
     }
 

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::short_sales::{BuyInSet, LendingTerms, MarginRates};
-use protocol::{AccountId, AssetId, InstrumentId};
+use protocol::{AccountId, AssetId, InstrumentId, Side};
 
 #[derive(Clone, Default)]
 pub(super) struct ShortSales {
@@ -16,6 +16,8 @@ pub(super) struct ShortSales {
     pub(super) calls: BTreeSet<(AccountId, AssetId)>,
     /// The accounts and currencies whose maintenance margin this command has to check.
     pub(super) to_check: BTreeSet<(AccountId, AssetId)>,
+    /// The fills that have closed shares: what was closable before the first, and whether one was a buy-in's.
+    pub(super) closed: BTreeMap<(AccountId, InstrumentId, Side), (i128, bool)>,
     /// Set while a revert places an order again.
     pub(super) is_restoring: bool,
 }

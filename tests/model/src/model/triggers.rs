@@ -7,6 +7,7 @@ impl Model {
         self.process_trades();
         let mut passed_over = VecDeque::new();
         while self.events.len() <= EVENTS_MAX {
+            self.withdraw_leftovers();
             let Some(due) = self.queue.pop_front() else { break };
             let instrument = match due {
                 DueEntry::Order(id) => self.orders.get(&id).map(|order| order.request.instrument),
@@ -30,6 +31,7 @@ impl Model {
         while self.events.len() <= EVENTS_MAX && self.run_next_algo() {
             self.process_trades();
         }
+        self.withdraw_leftovers();
         self.repay_loans();
     }
 

@@ -396,7 +396,7 @@ fn an_order_reports_why_it_expired() {
         (CloseReason::Interrupted, json!("EXCHANGE_CANCELED")),
         (CloseReason::Exchange, json!("EXCHANGE_CANCELED")),
         (CloseReason::Disconnected, json!(null)),
-        (CloseReason::ReduceOnly, json!(null)),
+        (CloseReason::ReduceOnly, json!("EXCHANGE_CANCELED")),
         (CloseReason::Liquidation, json!(null)),
         (CloseReason::Countdown, json!(null)),
         (CloseReason::GoodTillDate, json!(null)),
