@@ -80,6 +80,12 @@ pub fn own_price(kind: OrderKind, limit: Price, stop_price: Price) -> Price {
     if kind.is_limit() && !limit.is_zero() { limit } else { stop_price }
 }
 
+/// The [`own_price`] of an OCO pair, from those of its stop and of its other order.
+pub fn pair_price(side: Side, stop: Price, other: Price) -> Price {
+    // A trailing stop buys at the last price or above, and the other order below.
+    if side == Side::Buy && stop.is_zero() { stop } else { stop.max(other) }
+}
+
 /// The orders of a side that count together. Each group may close the whole position without margin, as a stop and a
 /// target both do.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -164,8 +164,10 @@ impl Engine {
         owner: Option<u32>,
         market: &Market,
     ) -> Result<Amount, (usize, RejectReason)> {
-        let check =
-            |at: usize| self.check_funds(&drafts[at], owner, market).map_err(|reason| (at, reason));
+        let check = |at: usize| {
+            let draft = Draft { is_paired: drafts.len() == 2, ..drafts[at] };
+            self.check_funds(&draft, owner, market).map_err(|reason| (at, reason))
+        };
         let [first, second] = drafts else { return Ok(check(0)?.loan) };
         let holder = usize::from(self.need_of(second) > self.need_of(first));
         let funds = check(holder)?;

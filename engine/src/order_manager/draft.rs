@@ -19,6 +19,8 @@ pub(crate) struct Draft<'a> {
     pub(crate) is_pending: bool,
     /// It belongs to an order list, which auctions do not accept.
     pub(crate) is_listed: bool,
+    /// Its funds are checked as those of an OCO pair, which counts as a stop.
+    pub(crate) is_paired: bool,
     /// A revert places it again.
     pub(crate) is_restored: bool,
     /// It has order options (iceberg, trailing stop or peg).
@@ -38,6 +40,7 @@ impl<'a> Draft<'a> {
             is_paid: false,
             is_pending: false,
             is_listed: false,
+            is_paired: false,
             is_restored: false,
             has_options: terms != OrderTerms::NONE,
             reserved_rate: None,

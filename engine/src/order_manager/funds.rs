@@ -158,7 +158,7 @@ impl Engine {
         let order = PlannedOrder {
             account: new.account,
             side: new.side,
-            kind: new.kind,
+            kind: if draft.is_paired { OrderKind::StopLoss } else { new.kind },
             price: own_price(new.kind, draft.price, new.stop_price),
             quantity,
             is_immediate: is_immediate || (new.kind == OrderKind::Limit && cannot_rest),

@@ -7,10 +7,10 @@ use super::counted_orders::{CountedOrder, CountedOrders};
 use crate::engine::Engine;
 use crate::matching::order_index::OrderIndex;
 use crate::matching::slab::{Order, Phase};
-use crate::order_manager::lists::Stage;
+use crate::order_manager::lists::{OrderList, Stage};
 use alloc::collections::BTreeMap;
 use protocol::rules::RULES_BROKER_MARGIN;
-use protocol::short_sales::{OrderGroup, own_price};
+use protocol::short_sales::{OrderGroup, own_price, pair_price};
 use protocol::*;
 
 impl Engine {
@@ -66,15 +66,23 @@ impl Engine {
 
     /// `None` for an order that needs no margin now.
     pub(super) fn counted_order(&self, index: OrderIndex) -> Option<CountedOrder> {
-        let Order { side, kind, price, remaining, phase, .. } = *self.orders.get(index);
+        let Order { id, side, kind, remaining, phase, .. } = *self.orders.get(index);
+        let pair =
+            self.list_of(index).filter(|list| list.stage == Stage::Pair).map(OrderList::pair);
+        let second = pair.map(|[_, second]| second);
         // A pending order is checked when it is activated, and only one order of a pair can trade.
-        if phase == Phase::Pending || self.is_second_of_pair(index) {
+        if phase == Phase::Pending || second == Some(id) {
             return None;
         }
         if self.rules >= RULES_BROKER_MARGIN && self.is_mirrored(index) {
             return None;
         }
-        let price = own_price(kind, price, self.orders.cold(index).stop_price);
+        let mut price = self.own_price_of(index);
+        if self.rules >= RULES_BROKER_MARGIN
+            && let Some(second) = second.and_then(|second| self.orders.find(second))
+        {
+            price = pair_price(side, price, self.own_price_of(second));
+        }
         Some(CountedOrder { side, group: self.order_group(kind), price, remaining })
     }
 
@@ -83,9 +91,9 @@ impl Engine {
         if self.rules >= RULES_BROKER_MARGIN { OrderGroup::of(kind) } else { OrderGroup::Other }
     }
 
-    fn is_second_of_pair(&self, index: OrderIndex) -> bool {
-        let id = self.orders.get(index).id;
-        self.list_of(index).is_some_and(|list| list.stage == Stage::Pair && list.pair()[1] == id)
+    fn own_price_of(&self, index: OrderIndex) -> Price {
+        let order = self.orders.get(index);
+        own_price(order.kind, order.price, self.orders.cold(index).stop_price)
     }
 
     /// Whether no change of the owner's orders has gone unreported.

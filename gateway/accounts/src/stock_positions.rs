@@ -1,7 +1,7 @@
 //! An account's signed positions in stocks, from its balances, debts and open orders.
 
 use protocol::futures::mul_div;
-use protocol::short_sales::{OrderGroup, StockPosition, own_price};
+use protocol::short_sales::{OrderGroup, StockPosition, own_price, pair_price};
 use protocol::{Amount, AssetId, InstrumentId, OrderStatus, Price, Quantity, SCALE, Side};
 
 use crate::{Account, Accounts, Order};
@@ -25,12 +25,8 @@ impl Accounts {
         let mut at_last = [[Amount::ZERO; OrderGroup::COUNT]; 2];
         let open = account.on(stock).into_iter().flat_map(|activity| activity.open());
         for order in open.filter_map(|id| self.order(id)) {
-            if order.status == OrderStatus::PendingNew || self.is_second_of_pair(order) {
-                continue;
-            }
-            let limit = if order.pegged_price.is_zero() { order.price } else { order.pegged_price };
+            let Some(price) = self.counted_price(order) else { continue };
             let remaining = order.quantity.0.saturating_sub(order.executed.0 + order.prevented.0);
-            let price = own_price(order.kind, limit, order.stop_price);
             let group = OrderGroup::of(order.kind);
             if price.is_zero() || (order.side == Side::Sell && price <= last_price) {
                 at_last[order.side as usize][group as usize] += Quantity(remaining).into();
@@ -50,11 +46,29 @@ impl Accounts {
         position
     }
 
-    fn is_second_of_pair(&self, order: &Order) -> bool {
-        let Some(list) = self.list_of(order).filter(|list| list.kind.has_pair()) else {
-            return false;
-        };
-        let first = list.legs[list.kind.orders() - 2].order;
-        list.ends_with(order.id) && self.order(first).is_some_and(Order::is_open)
+    /// `None` for an order that does not count: a pending one, or the second of a pair.
+    fn counted_price(&self, order: &Order) -> Option<Price> {
+        if order.status == OrderStatus::PendingNew {
+            return None;
+        }
+        match self.open_pair_of(order) {
+            Some([_, second]) if second.id == order.id => None,
+            Some([stop, second]) if stop.id == order.id => {
+                Some(pair_price(order.side, own_price_of(stop), own_price_of(second)))
+            }
+            _ => Some(own_price_of(order)),
+        }
     }
+
+    /// The pair of the order's list, while both of its orders are open.
+    fn open_pair_of(&self, order: &Order) -> Option<[&Order; 2]> {
+        let list = self.list_of(order).filter(|list| list.kind.has_pair())?;
+        let open = |index: usize| self.order(list.legs[index].order).filter(|leg| leg.is_open());
+        Some([open(list.kind.orders() - 2)?, open(list.kind.orders() - 1)?])
+    }
+}
+
+fn own_price_of(order: &Order) -> Price {
+    let limit = if order.pegged_price.is_zero() { order.price } else { order.pegged_price };
+    own_price(order.kind, limit, order.stop_price)
 }

@@ -231,6 +231,8 @@ struct Order {
     list: OrderListId,
     /// Sells what the working order of its list bought.
     paid: bool,
+    /// Set only in the copy with which the funds of a pair are checked.
+    is_paired: bool,
     executed: u64,
     executed_quote: i128,
     prevented: u64,
@@ -534,6 +536,7 @@ impl Order {
             pegged_price: Price::ZERO,
             list: OrderListId::NONE,
             paid: false,
+            is_paired: false,
             executed: 0,
             executed_quote: 0,
             prevented: 0,

@@ -6,6 +6,7 @@ use protocol::command::{NewOrder, NewOrderList, NewOrderWithTerms, OrderRequest,
 use protocol::fix_session::is_fix_connection;
 use protocol::futures::{AlgoRequest, ContractTerms, PositionSide};
 use protocol::instrument::filter;
+use protocol::short_sales::{own_price, pair_price};
 use protocol::{
     Command, CommandPart, InstrumentDefinition, OrderKind, OrderListKind, PegPrice, QuantityUnit,
     RejectReason, Side, TimeInForce,
@@ -77,6 +78,21 @@ pub(super) fn funded_order<'a>(
         }
         _ => orders.first(),
     }
+}
+
+/// The stop as which the margin counts an OCO.
+pub(super) fn pair_as_stop(command: &Command) -> Option<RequestedOrder> {
+    let [stop, other, ..] = match command {
+        Command::NewOrderList(list) if list.kind == OrderListKind::Oco => &list.orders,
+        _ => return None,
+    };
+    let price_of = |order: &OrderRequest| own_price(order.kind, order.price, order.stop_price);
+    let stop_price =
+        pair_price(stop.request.side, price_of(&stop.request), price_of(&other.request));
+    let request = OrderRequest { kind: OrderKind::StopLoss, stop_price, ..stop.request };
+    // The figures are left out if either order is pegged.
+    let terms = if other.terms.peg == PegPrice::None { stop.terms } else { other.terms };
+    Some(RequestedOrder::new(&request, &terms))
 }
 
 /// The inputs that decide whether a check applies.

@@ -15,7 +15,7 @@ use protocol::futures::{
 use protocol::short_sales::LoanCause;
 use protocol::*;
 
-use super::checks::{RequestedOrder, checks, funded_order, requested_orders};
+use super::checks::{RequestedOrder, checks, funded_order, pair_as_stop, requested_orders};
 use super::facts::VenueFacts;
 use super::query::{Explanation, NoSuchOrder, OrderQuery};
 use super::timeline::CommandPosition;
@@ -386,7 +386,10 @@ impl Search {
         let is_of_loan =
             matches!(failed, Some((_, RejectReason::InitialMargin | RejectReason::NotBorrowable)));
         let checked = if is_of_loan { funded_order(command, &orders)? } else { requested };
-        self.add_values(&mut trail, checked, command.envelope());
+        let counts_pair = matches!(failed, Some((_, RejectReason::InitialMargin)))
+            && self.engine.rules() >= rules::RULES_BROKER_MARGIN;
+        let pair = pair_as_stop(command).filter(|_| counts_pair);
+        self.add_values(&mut trail, pair.as_ref().unwrap_or(checked), command.envelope());
         Some(trail)
     }
 

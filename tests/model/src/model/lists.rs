@@ -96,9 +96,13 @@ impl Model {
         let larger = usize::from(pair[1].need() > pair[0].need());
         let mut loan = 0;
         if !pair[0].paid {
-            loan = self.check_funds(&pair[larger]).map_err(|reason| (larger, reason))?;
+            let check = |at: usize| {
+                let order = Order { is_paired: true, ..pair[at].clone() };
+                self.check_funds(&order).map_err(|reason| (at, reason))
+            };
+            loan = check(larger)?;
             if self.rules >= 22 {
-                self.check_funds(&pair[1 - larger]).map_err(|reason| (1 - larger, reason))?;
+                check(1 - larger)?;
             }
         }
         for (at, order) in pair.iter().enumerate() {

@@ -284,6 +284,7 @@ impl Model {
     fn order_group(&self, order: &Order) -> (Side, u8) {
         let number = match order.request.kind {
             OrderKind::StopLoss | OrderKind::StopLossLimit if self.rules >= 22 => 1,
+            _ if order.is_paired && self.rules >= 22 => 1,
             OrderKind::Market if self.rules >= 22 => 2,
             _ => 0,
         };
@@ -302,7 +303,7 @@ impl Model {
         for order in group {
             let price = self.counted_price(order);
             let is_at_last = match order.request.side {
-                Side::Buy => order.price().is_zero() && order.request.stop_price.is_zero(),
+                Side::Buy => self.stated_price(order).is_zero(),
                 Side::Sell => price == last,
             };
             if is_at_last && self.rules >= 22 && order.id != new {
@@ -324,9 +325,23 @@ impl Model {
         orders
     }
 
+    /// The limit, else the stop price, else 0. The stop of an active pair has the higher one of both orders.
+    fn stated_price(&self, order: &Order) -> Price {
+        let of = |order: &Order| {
+            if order.price().is_zero() { order.request.stop_price } else { order.price() }
+        };
+        let is_at_last = order.request.side == Side::Buy && of(order).is_zero();
+        match self.lists.get(&order.list) {
+            Some(list) if list.stage == Stage::Pair && self.rules >= 22 && !is_at_last => {
+                list.others.iter().map(|id| of(self.order(*id))).max().unwrap()
+            }
+            _ => of(order),
+        }
+    }
+
     fn counted_price(&self, order: &Order) -> Price {
         let last = self.last_price(order.request.instrument).unwrap_or_default();
-        let prices = [order.price(), order.request.stop_price, last];
+        let prices = [self.stated_price(order), last];
         let own = prices.into_iter().find(|price| !price.is_zero()).unwrap_or_default();
         if order.request.side == Side::Sell { own.max(last) } else { own }
     }

@@ -99,3 +99,9 @@ fn a_sell_out_has_the_figures_of_its_margin_call_and_passes_no_checks() {
     );
     assert_eq!(log.trail("sell-out-7")["checks"]["passed"], serde_json::json!([]));
 }
+
+#[test]
+fn a_rejected_oco_has_the_figures_of_its_costlier_order() {
+    let log = log("dave oco ACME stop_loss sell 100 stop 40 id=stop / limit_maker sell 100 @ 60");
+    check(&log.text("stop"), &["open orders 21000", "initial margin 10500"]);
+}
