@@ -317,6 +317,11 @@ impl TradingCalendar {
         Some(self.next_change(from, is_wanted)?.at)
     }
 
+    /// Whether an entry stops the acceptance of orders. Nothing tells whether a BREAK or a HALT is a day's end.
+    pub fn closes(&self) -> bool {
+        self.used_entries().iter().any(|entry| !entry.status.accepts_orders())
+    }
+
     /// Whether the weekly entries change to CLOSED from another status, which trading days need.
     pub fn has_day_ends(&self) -> bool {
         let weekly = TradingCalendar::weekly_in_utc(self.entries);

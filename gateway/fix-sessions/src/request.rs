@@ -9,7 +9,8 @@ use protocol::command::{CustomerAccount, OrderDetails, account_permission};
 use protocol::fix_session::FixSessionAction;
 use protocol::number::decimal as decimal_text;
 use protocol::{
-    AccountId, OrderKind, Price, Quantity, SECOND_NS, ShortSale, Side, Text, TimeInForce,
+    AccountId, InstrumentId, OrderKind, Price, Quantity, SECOND_NS, ShortSale, Side, Text,
+    TimeInForce,
 };
 
 use crate::fix_4_2::{LIMIT_ON_CLOSE, MARKET_ON_CLOSE};
@@ -193,6 +194,7 @@ pub enum RequestKind<'a> {
 
 impl RequestKind<'_> {
     /// Fits an order to what its instrument and its account offer. Call it before the request is run.
+    /// `closes` tells whether an instrument's calendar closes.
     #[inline]
     pub fn adapt(
         &mut self,
@@ -200,6 +202,7 @@ impl RequestKind<'_> {
         market: &Market,
         accounts: &Accounts,
         account: AccountId,
+        closes: impl Fn(InstrumentId) -> bool,
     ) {
         let may_sell_short = || {
             accounts.account(account).is_some_and(|own| own.may(account_permission::SHORT_SALES))
@@ -225,9 +228,9 @@ impl RequestKind<'_> {
         else {
             return;
         };
-        if instrument.has_day_ends() && self.ends_with_day() {
-            let text = "TimeInForce (59) must be 1, 3 or 4, because the symbol's calendar lacks trading_days = true. \
-                        No value means 0.";
+        if self.ends_with_day() && closes(instrument.id) {
+            let text = "TimeInForce (59) must be 1, 3 or 4, because the symbol's calendar lacks trading_days = true, \
+                        which needs the status CLOSED. No value means 0.";
             *self = RequestKind::Rejected(Rejection::unsupported(text));
             return;
         }

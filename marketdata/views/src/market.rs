@@ -539,11 +539,6 @@ impl Instrument {
         self.is_stock() || self.day.is_some()
     }
 
-    /// Whether its calendar closes, with or without trading days.
-    pub fn has_day_ends(&self) -> bool {
-        self.calendar.is_some()
-    }
-
     /// The minutes east of UTC in which its candles begin if a client names no time zone. A stock has local days if
     /// midnight in UTC would cut its trading day in two.
     pub fn candle_offset_minutes(&self, interval: Interval, now: Stamp) -> i32 {

@@ -13,7 +13,7 @@ use protocol::{AccountId, Event, InstrumentId, Stamp};
 pub struct Controls {
     /// The version of the rules in force.
     pub rules_version: u32,
-    calendars: BTreeMap<InstrumentId, TradingCalendar>,
+    pub(super) calendars: Calendars,
     /// `NONE` means all accounts, or all instruments.
     risk: BTreeMap<(AccountId, InstrumentId), RiskLimits>,
     /// The client order id of a closed order stays reserved for this long.
@@ -29,13 +29,8 @@ pub struct Controls {
 
 impl Controls {
     pub fn apply(&mut self, event: &Event) {
+        self.calendars.apply(event);
         match event {
-            Event::CalendarSet(set) => {
-                self.calendars.insert(set.instrument, TradingCalendar::weekly_in_utc(set.entries));
-            }
-            Event::TradingCalendarSet(set) => {
-                self.calendars.insert(set.instrument, set.calendar);
-            }
             Event::RiskLimitsSet(set) => {
                 let entry = (set.account, set.instrument);
                 match set.limits == RiskLimits::default() {
@@ -71,7 +66,7 @@ impl Controls {
     }
 
     pub fn calendar(&self, instrument: InstrumentId) -> &TradingCalendar {
-        self.calendars.get(&instrument).unwrap_or(&TradingCalendar::NONE)
+        self.calendars.of(instrument)
     }
 
     /// Returns all entries: those for all accounts first, then by account.
@@ -81,6 +76,26 @@ impl Controls {
 
     pub fn risk_of(&self, account: AccountId, instrument: InstrumentId) -> RiskLimits {
         self.risk.get(&(account, instrument)).copied().unwrap_or_default()
+    }
+}
+
+/// The calendar of each instrument.
+#[derive(Debug, Clone, Default)]
+pub struct Calendars(BTreeMap<InstrumentId, TradingCalendar>);
+
+impl Calendars {
+    pub(super) fn apply(&mut self, event: &Event) {
+        match event {
+            Event::CalendarSet(set) => {
+                self.0.insert(set.instrument, TradingCalendar::weekly_in_utc(set.entries));
+            }
+            Event::TradingCalendarSet(set) => _ = self.0.insert(set.instrument, set.calendar),
+            _ => {}
+        }
+    }
+
+    pub fn of(&self, instrument: InstrumentId) -> &TradingCalendar {
+        self.0.get(&instrument).unwrap_or(&TradingCalendar::NONE)
     }
 }
 

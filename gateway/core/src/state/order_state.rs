@@ -10,6 +10,7 @@ use protocol::event::CommandBegan;
 use protocol::ids::SECOND_NS;
 use protocol::{ApiKey, Event, Sequence, Stamp};
 
+use super::controls::Calendars;
 use super::limits::Limits;
 use super::shared::SharedState;
 use super::signature::Verifiers;
@@ -28,6 +29,7 @@ pub struct OrderState {
     pub market: Market,
     /// Keys, balances and open orders, [without history](Accounts::without_history).
     pub accounts: Accounts,
+    pub calendars: Calendars,
     pub verifiers: Verifiers,
     /// The keys that stand for the tokens of this thread's operator sessions, by connection. Their names contain a
     /// space, so they cannot equal a real key.
@@ -53,6 +55,7 @@ impl OrderState {
             view_queue,
             market: views.market.definitions(),
             accounts: views.accounts.without_history(),
+            calendars: views.controls.calendars.clone(),
             verifiers: views.verifiers.clone(),
             operator_keys: BTreeMap::new(),
             rules_version: views.controls.rules_version,
@@ -116,6 +119,7 @@ impl OrderState {
 
     fn apply_to_venue(&mut self, event: &Event, command: &CommandBegan) {
         self.market.apply_to_definitions(event, command.stamp);
+        self.calendars.apply(event);
         match event {
             Event::KeyAdded(it) => self.verifiers.add(it, &self.shared.host),
             Event::KeyRemoved(it) => self.verifiers.remove(&it.key),

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use fix::frame::FrameError;
 use fix::{Message, Version, msg_type, tag};
-use fix_sessions::{Connection, ConnectionId, Logon, Update};
+use fix_sessions::{Connection, ConnectionId, Logon, RequestKind, Update};
 use gateway_core::gateway::OrderGuard;
 use gateway_core::state::disconnect::DisconnectProtection;
 use gateway_core::state::{CommandSender, ExecutedCommand, Failure, OrderState, PendingRequest};
@@ -16,7 +16,7 @@ use gateway_core::wire::outbox::{Close, PendingResponse};
 use gateway_core::wire::threads::Thread;
 use protocol::command::key_permission;
 use protocol::fix_session::{FixSessionAction, TimedFixLogon, UpdateFixSession};
-use protocol::{Envelope, Event, RejectReason, Sequence, Stamp};
+use protocol::{AccountId, Envelope, Event, RejectReason, Sequence, Stamp};
 use tokio::time::Instant;
 
 use super::connections::{Connections, StandardFix};
@@ -140,8 +140,7 @@ impl TradingSession {
             self.flush(core, true);
             return Ok(message.error.as_ref().map(|_| Fault::Invalid));
         };
-        let OrderState { market, accounts, .. } = &core.state;
-        request.kind.adapt(message, market, accounts, state.connection.account);
+        adapt(&mut request.kind, message, &core.state, state.connection.account);
         let ids = state.recent.ids_of(message);
         let obstacle = if state.recent.is_in_flight(ids) {
             state.has_waiting_message = true;
@@ -183,8 +182,7 @@ impl TradingSession {
         let request = state.connection.handle_message(message, clocks(core, received_at));
         let fault = request.and_then(|mut request| {
             let account = state.connection.account;
-            let OrderState { market, accounts, .. } = &core.state;
-            request.kind.adapt(message, market, accounts, account);
+            adapt(&mut request.kind, message, &core.state, account);
             let views = &view_core.views;
             let orders = connections.store.orders(account, &views.accounts, &views.market);
             let context = Context { requester: &self.requester, views, orders };
@@ -496,4 +494,14 @@ impl Session for TradingSession {
             requester.connections.lock().trading.remove(&requester.shared)
         }));
     }
+}
+
+fn adapt(
+    request: &mut RequestKind<'_>,
+    message: &Message<'_>,
+    state: &OrderState,
+    account: AccountId,
+) {
+    let closes = |instrument| state.calendars.of(instrument).closes();
+    request.adapt(message, &state.market, &state.accounts, account, closes);
 }

@@ -463,3 +463,19 @@ fn a_co_located_program_sees_its_debt() {
     let shares = session.market().by_symbol("ACME").unwrap().base;
     assert_eq!(session.borrowed(shares).0, 300 * SHARE);
 }
+
+#[test]
+fn a_fix_day_order_is_rejected_on_each_calendar_that_closes_without_trading_days() {
+    let (_folder, server) = exchange();
+    let mut client = standard(&server, Version::Fix44, "FIX_OE", "BOT", "B");
+    for status in ["CLOSED", "BREAK", "HALT", "CANCEL_ONLY", "OPENING_AUCTION"] {
+        let entries = json!([
+            {"days": "mon-sun", "time": "09:00", "status": "TRADING"},
+            {"days": "mon-sun", "time": "17:00", "status": status},
+        ]);
+        server.admin("PUT", "instruments/LTCUSDT/calendar", &json!({"entries": entries})).ok();
+        client.send("D", &format!("11={status}|55=LTCUSDT|54=2|38=1|40=2|44=110|59=0"));
+        let report = client.expect("35=8");
+        assert_eq!(report.contains("trading_days"), status != "OPENING_AUCTION", "{report}");
+    }
+}

@@ -191,7 +191,13 @@ impl Cluster {
         let (node, message) = (*node, Message::parse(&bytes));
         if let Some(Request { ids, mut kind }) = connection.handle_message(&message, clocks) {
             let node_state = &self.nodes[node];
-            kind.adapt(&message, &node_state.market, &node_state.accounts, connection.account);
+            kind.adapt(
+                &message,
+                &node_state.market,
+                &node_state.accounts,
+                connection.account,
+                |_| false,
+            );
             let envelope = (connection.id.number, connection.received());
             match kind {
                 RequestKind::Status(it) => connection
