@@ -38,6 +38,7 @@ mod rules;
 mod short_sales;
 mod source;
 mod spot_options;
+mod stock_commission;
 pub mod synthetic;
 pub mod venue;
 mod venue_limits;

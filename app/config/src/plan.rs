@@ -12,7 +12,9 @@ use super::short_sales::{lending_text, margin_text};
 use super::source::{ConfigError, Source};
 use super::venue::{ACCOUNT_PERMISSIONS, KEY_PERMISSIONS};
 use super::venue::{Deposit, Fees, Instrument, Key, KeySettings, RateLimit, Risk, Venue};
-use super::{Account, Config, calendar, fix_senders, history, names, venue_limits};
+use super::{
+    Account, Config, calendar, fix_senders, history, names, stock_commission, venue_limits,
+};
 use engine::RULES_VERSION;
 use gateway_core::calendar::Schedule;
 use gateway_core::exchange_info::shape::{FILTERS, decimal_text};
@@ -122,7 +124,9 @@ pub fn plan(config: &Config, state: &VenueState, sealer: &Sealer) -> Result<Plan
 /// Like [`plan`], without the memory of a scratch engine, for a caller that makes [`Plan::dry_run`] on its own engine.
 pub fn unchecked(config: &Config, state: &VenueState, sealer: &Sealer) -> Result<Plan, PlanError> {
     check_names(&[&config.venue], state)?;
-    compare(config, &[], state, sealer)
+    let mut plan = compare(config, &[], state, sealer)?;
+    plan.steps.extend(commission_steps(config, &[&config.venue], state));
+    Ok(plan)
 }
 
 /// Like [`plan`], for a configuration on top of the demo's. The demo's contracts and deposits come last, because
@@ -153,7 +157,21 @@ pub fn plan_with_demo(
     let (later, earlier): (Vec<_>, Vec<_>) =
         configured.steps.into_iter().partition(may_need_contract);
     steps.extend([earlier, contracts, later, demo_deposits].concat());
+    steps.extend(commission_steps(config, &[&config.venue, &demo.venue], state));
     Plan { steps, ..configured }.checked(state)
+}
+
+fn commission_steps(config: &Config, venues: &[&Venue], state: &VenueState) -> Vec<Step> {
+    let mut steps = Vec::new();
+    for definition in stock_commission::redefinitions(config, venues, state) {
+        let symbol = definition.symbol;
+        let old = instrument_fields(&state.instruments[&symbol]);
+        let text =
+            changed_lines(&format!("instrument {symbol}"), &old, &instrument_fields(&definition));
+        let command = DefineInstrument { envelope: ENVELOPE, definition }.into();
+        steps.push(Step { command, text, source: Source::Default });
+    }
+    steps
 }
 
 /// The demo without those of its own contracts whose names are in use, and without funds that no contract needs.

@@ -239,6 +239,19 @@ fn the_stock_exchange_starts_from_its_file_and_then_needs_no_change() {
 }
 
 #[test]
+fn the_asset_of_the_fees_also_applies_to_a_stock_that_the_file_no_longer_names() {
+    let mut exchange = Exchange::started("[[instrument]]\nsymbols = [\"ACME\"]\nquote = \"USD\"");
+    for (asset, pays_cash) in [("asset = \"received\"", false), ("", true)] {
+        let file = format!("[fees]\nmaker = \"0.1%\"\ntaker = \"0.1%\"\n{asset}");
+        let plan = exchange.plan(&file).unwrap();
+        exchange.start(&plan);
+        let stock = exchange.state.instruments.values().next().unwrap();
+        assert_eq!(stock.pays_commission_in_cash(), pays_cash, "{asset}");
+        assert!(exchange.plan(&file).unwrap().is_empty());
+    }
+}
+
+#[test]
 fn a_stock_pays_its_commission_in_cash_unless_the_file_asks_for_the_received_asset() {
     let file = |asset: &str| {
         format!(
