@@ -458,6 +458,7 @@ impl Engine {
             Command::SetLendingTerms(set) => self.set_lending_terms(set, out),
             Command::RecallShares(recall) => self.recall_shares(recall, out),
             Command::SetLoan(set) => self.set_loan(set, out),
+            Command::CheckMargin(check) => self.request_margin_check(check),
             Command::SetIdempotencyWindow(set) => self.set_idempotency_window(set, out),
             Command::NewOrderWithTerms(new) => self.new_order_with_terms(new, out),
             Command::NewOrderList(new) => self.new_order_list(new, out),

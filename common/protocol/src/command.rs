@@ -12,7 +12,7 @@ use crate::mirror::{MoveClock, SetMirror, SetSourcePosition, UpdateMirror, Withd
 use crate::number::{Amount, Price, Quantity};
 use crate::price_model::SetPriceModel;
 pub use crate::request::{AccountName, ClientOrderId, CustomerAccount, OrderDetails, OrderRequest};
-use crate::short_sales::{RecallShares, SetLendingTerms, SetLoan, SetMarginRates};
+use crate::short_sales::{CheckMargin, RecallShares, SetLendingTerms, SetLoan, SetMarginRates};
 use crate::synthetic::{PlayTrades, SkipTradeIds};
 use crate::text::{Bytes, Text};
 use crate::trading_day::{EndTradingDay, LiftHalt, SetLastClose, SetPhase, SetTradingDays};
@@ -710,6 +710,7 @@ record_sum! {
         RecallShares,
         SetLoan,
         SkipAllIds,
+        CheckMargin,
     }
 }
 
@@ -754,7 +755,8 @@ envelope_accessors! {
     ModifyContractOrder NewAlgoOrder CancelAlgoOrder CancelAllAlgoOrders SetCountdown SetPosition
     DeleveragePosition RestorePosition SkipOrderIds SkipAllIds SetPriceModel DefineAsset SetSourcePosition
     Fence Promote SetTradingCalendar SetCommissionAsset EndTradingDay SetPhase LiftHalt
-    CancelProtectedOrders SetLastClose SetMarginRates SetLendingTerms RecallShares SetLoan;
+    CancelProtectedOrders SetLastClose SetMarginRates SetLendingTerms RecallShares SetLoan
+    CheckMargin;
     ContractOrderWithOptions AlgoOrderWithOptions ModificationWithOptions RestoreOrder
     SetTradingDays NewOrderWithDetails CancelReplaceWithDetails TimedFixLogon
     ModifyOrderWithDetails

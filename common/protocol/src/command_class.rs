@@ -96,6 +96,7 @@ impl Command {
             | Command::SetLendingTerms(_)
             | Command::RecallShares(_)
             | Command::SetLoan(_)
+            | Command::CheckMargin(_)
             | Command::SetIdempotencyWindow(_)
             | Command::SetMirror(_)
             | Command::UpdateMirror(_)

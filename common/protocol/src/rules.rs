@@ -168,6 +168,7 @@ impl Command {
             | Command::RecallShares(_)
             | Command::SetLoan(_) => RULES_SHORT_SALES,
             Command::SkipAllIds(_) => RULES_ID_SKIPS,
+            Command::CheckMargin(_) => RULES_BROKER_MARGIN,
             _ => 0,
         }
     }

@@ -317,6 +317,15 @@ record! { 0x0183, length 96,
     }
 }
 
+record! { 0x0184, length 80,
+    /// Checks an account's maintenance margin in one currency, as the end of a day does. A revert needs it.
+    pub struct CheckMargin {
+        pub envelope: Envelope,
+        pub account: AccountName,
+        pub asset: AssetName,
+    }
+}
+
 record! { 0x02a0, length 12,
     pub struct MarginRatesSet {
         pub rates: MarginRates,

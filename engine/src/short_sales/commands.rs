@@ -78,6 +78,17 @@ impl Engine {
         Ok(())
     }
 
+    /// The check itself follows the command, as that of a day's end does.
+    pub(crate) fn request_margin_check(&mut self, check: &CheckMargin) -> CheckResult {
+        let account = self.account_of(&check.account)?;
+        let currency = self.venue.asset_named(&check.asset).ok_or(RejectReason::UnknownAsset)?;
+        require(self.may_sell_short(account), RejectReason::NoShortSales)?;
+        let mut stocks = self.venue.markets.iter().filter(|market| market.is_stock);
+        require(stocks.any(|market| market.quote == currency), RejectReason::NotAStock)?;
+        self.short_sales.due_for_check.insert((account, currency));
+        Ok(())
+    }
+
     /// Whether it is the shares or the currency of a stock.
     pub(super) fn is_lendable(&self, asset: AssetId) -> bool {
         let mut stocks = self.venue.markets.iter().filter(|market| market.is_stock);

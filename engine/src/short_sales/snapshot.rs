@@ -49,6 +49,11 @@ impl Engine {
         events.extend(self.short_sales.buy_ins.values().copied().map(Event::from));
     }
 
+    /// Appends the pending margin calls. They are not among the loans, because a report would count them again.
+    pub fn describe_margin_calls(&self, events: &mut Vec<Event>) {
+        events.extend(self.short_sales.calls.values().copied().map(Event::from));
+    }
+
     pub fn margin_rates(&self) -> MarginRates {
         self.short_sales.rates
     }

@@ -208,6 +208,7 @@ fn named(command: &Command) -> CommandDetails {
         Command::SetLendingTerms(set) => (None, text(&set.symbol)),
         Command::RecallShares(recall) => (text(&recall.account), text(&recall.symbol)),
         Command::SetLoan(set) => (text(&set.account), None),
+        Command::CheckMargin(check) => (text(&check.account), None),
         Command::LiftHalt(lift) => (None, text(&lift.symbol)),
         _ => (None, None),
     };

@@ -450,7 +450,8 @@ impl Model {
             Command::SetMarginRates(_)
             | Command::SetLendingTerms(_)
             | Command::RecallShares(_)
-            | Command::SetLoan(_) => self.execute_short_sales(command),
+            | Command::SetLoan(_)
+            | Command::CheckMargin(_) => self.execute_short_sales(command),
             Command::UpdateFixSession(command) => self.update_fix_session(command),
             Command::CancelOrderList(command) => self.cancel_order_list(command),
             Command::TimedFixLogon(command) => self.timed_fix_logon(command),

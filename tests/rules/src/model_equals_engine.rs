@@ -151,7 +151,7 @@ mod random_markets {
         let mut of_commands = std::collections::BTreeSet::new();
         let pairs = (0..48).map(|seed| RandomLog::extended(seed, shape(seed)));
         let stocks = (0..4).map(|seed| RandomLog::stocks(seed, shape(seed)));
-        let short_sales = (0..4).map(|seed| RandomLog::short_sales(seed, shape(seed)));
+        let short_sales = (0..16).map(|seed| RandomLog::short_sales(seed, shape(seed)));
         for mut log in pairs.chain(stocks).chain(short_sales) {
             let (mut model, mut slots) = (Model::new(), slots());
             for sequence in 1..=10_000 {

@@ -108,6 +108,7 @@ pub(crate) fn begins_at(folder: &Folder) -> Result<u64> {
 pub(crate) fn restore(engine: &Engine, models: &mut ReadModels, state: &mut VenueState) {
     *state = VenueState::of(engine);
     let mut events = describe(engine, state);
+    engine.describe_margin_calls(&mut events);
     for symbol in state.instruments.keys() {
         add_levels(engine, symbol, &mut events);
     }

@@ -210,6 +210,7 @@ impl ViewSnapshots {
         let mut venue = Vec::new();
         engine.describe(&mut venue);
         engine.describe_loans(&mut venue);
+        engine.describe_margin_calls(&mut venue);
         let performance = match self.performance(facts, engine, stop) {
             Ok(performance) => performance,
             Err(error) if stop.load(Ordering::Relaxed) => return Err(error),

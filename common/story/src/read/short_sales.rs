@@ -5,6 +5,7 @@
 //! lending terms SYMBOL fee 0.1 [borrowable 100]
 //! lending recall SYMBOL from ACCOUNT|- QUANTITY
 //! lending debt ACCOUNT AMOUNT ASSET
+//! lending check ACCOUNT ASSET
 //! ```
 
 use protocol::short_sales::*;
@@ -14,7 +15,7 @@ use super::words::*;
 
 pub(super) fn is_lending_line(words: &Words<'_>) -> bool {
     let has_rates = words.peek() == "margin" && words.0.get(1) == Some(&"initial");
-    has_rates || ["terms", "recall", "debt"].contains(&words.peek())
+    has_rates || ["terms", "recall", "debt", "check"].contains(&words.peek())
 }
 
 pub(super) fn parse_lending(words: &mut Words<'_>) -> ParseResult<Command> {
@@ -41,6 +42,10 @@ pub(super) fn parse_lending(words: &mut Words<'_>) -> ParseResult<Command> {
         let account = next_name(words)?;
         let quantity = Quantity(parse_units(words.next("a quantity")?)?);
         return Ok(RecallShares { envelope, symbol, account, quantity }.into());
+    }
+    if words.take("check") {
+        let account = next_name(words)?;
+        return Ok(CheckMargin { envelope, account, asset: next_name(words)? }.into());
     }
     words.take("debt");
     let account = next_name(words)?;

@@ -135,6 +135,10 @@ impl CommandFormatter<'_> {
                 write!(out, "lending debt {} ", self.named(&set.account))?;
                 write!(out, "{} {}", short(set.borrowed), self.named(&set.asset))
             }
+            Command::CheckMargin(check) => {
+                let account = self.named(&check.account);
+                write!(out, "lending check {account} {}", self.named(&check.asset))
+            }
             Command::ModifyOrderWithDetails(modify) => {
                 out.write_str(&self.command_line(&modify.plain.into()))?;
                 self.write_details(&modify.details, out)?;

@@ -6,7 +6,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use protocol::calendar::TradingCalendar;
 use protocol::command::RiskLimits;
 use protocol::mirror::MirrorSet;
-use protocol::{AccountId, Event, InstrumentId, Stamp};
+use protocol::rules::RULES_BROKER_MARGIN;
+use protocol::{AccountId, AssetId, Event, InstrumentId, Stamp};
 
 /// The current settings, built from events.
 #[derive(Debug, Default)]
@@ -25,6 +26,8 @@ pub struct Controls {
     pub mirrors: BTreeMap<InstrumentId, MirrorSet>,
     /// The running countdowns on contracts. Those from before the start may be missing.
     pub countdowns: BTreeSet<(AccountId, InstrumentId)>,
+    /// The accounts that have a pending margin call, each with its currency.
+    pub margin_calls: BTreeSet<(AccountId, AssetId)>,
 }
 
 impl Controls {
@@ -51,6 +54,13 @@ impl Controls {
                     true => self.countdowns.remove(&(set.account, set.instrument)),
                     false => self.countdowns.insert((set.account, set.instrument)),
                 };
+            }
+            Event::MarginCalled(call) if call.is_met() => {
+                self.margin_calls.remove(&(call.account, call.asset));
+            }
+            // Under older rules a call is not pending, and so no event would end it.
+            Event::MarginCalled(call) if self.rules_version >= RULES_BROKER_MARGIN => {
+                self.margin_calls.insert((call.account, call.asset));
             }
             Event::KillSwitchSet(set) => match (set.account, set.engaged) {
                 (AccountId::NONE, engaged) => self.is_venue_stopped = engaged,

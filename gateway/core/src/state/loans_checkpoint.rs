@@ -1,4 +1,4 @@
-//! The part of a checkpoint that short sales add: debts, pending buy-ins, margin rates and lending terms.
+//! The part of a checkpoint that short sales add: debts, pending buy-ins and margin calls, margin rates and lending terms.
 //!
 //! A revert first ends all debts. It restores the balances, which include what was borrowed, and places the orders. So
 //! no order borrows again, and neither margin nor a lending limit can reject it. The debts come last.
@@ -6,7 +6,7 @@
 use accounts::{Account, Order};
 use protocol::command::{AccountName, DefineAccount, account_permission};
 use protocol::short_sales::{
-    LendingTerms, MarginRates, RecallShares, SetLendingTerms, SetLoan, SetMarginRates,
+    CheckMargin, LendingTerms, MarginRates, RecallShares, SetLendingTerms, SetLoan, SetMarginRates,
 };
 use protocol::{Amount, Command, Envelope, InstrumentId, Quantity};
 
@@ -22,6 +22,8 @@ pub(super) struct LoansCheckpoint {
     loans: Vec<SetLoan>,
     /// They demand the pending buy-ins again.
     recalls: Vec<RecallShares>,
+    /// They make the pending margin calls again.
+    margin_checks: Vec<CheckMargin>,
 }
 
 impl LoansCheckpoint {
@@ -33,6 +35,7 @@ impl LoansCheckpoint {
             terms: stocks.map(|stock| (stock.id, short_sales.terms(stock.id))).collect(),
             loans: loans(views),
             recalls: local_accounts(views).flat_map(|account| recalls(views, account)).collect(),
+            margin_checks: margin_checks(views),
         }
     }
 
@@ -54,7 +57,7 @@ impl LoansCheckpoint {
         commands
     }
 
-    /// Returns the commands that restore the debts and the buy-ins. The orders must have locked their funds, or
+    /// Returns the commands that restore the debts, the buy-ins and the margin calls. The orders must have locked their funds, or
     /// those would repay the debts.
     pub(super) fn restore_loans(&self, views: &Views) -> Vec<Command> {
         let mut commands = Vec::new();
@@ -69,6 +72,7 @@ impl LoansCheckpoint {
         }
         commands.extend(self.loans.iter().cloned().map(Command::from));
         commands.extend(self.recalls.iter().cloned().map(Command::from));
+        commands.extend(self.margin_checks.iter().cloned().map(Command::from));
         commands
     }
 }
@@ -105,6 +109,14 @@ fn recalls(views: &Views, account: &Account) -> Vec<RecallShares> {
         Some(RecallShares { envelope: ENVELOPE, symbol, account: account.name, quantity })
     };
     short_sales.debts_of(account.id).filter_map(recall).collect()
+}
+
+fn margin_checks(views: &Views) -> Vec<CheckMargin> {
+    let check = |&(account, currency)| {
+        let account = views.accounts.account(account)?.name;
+        Some(CheckMargin { envelope: ENVELOPE, account, asset: *views.market.asset(currency)? })
+    };
+    views.controls.margin_calls.iter().filter_map(check).collect()
 }
 
 pub(super) fn permit(account: &Account, permissions: u8) -> Command {

@@ -148,6 +148,7 @@ fn describe(command: &Command) -> String {
         Command::RecallShares(recall) => {
             format!("buy-in of {} for {}", recall.symbol, recall.account)
         }
+        Command::CheckMargin(check) => format!("margin call of {}", check.account),
         Command::SetMarginRates(_) => "the margin rates".to_owned(),
         Command::SetLendingTerms(set) => format!("lending terms of {}", set.symbol),
         Command::SetCountdown(_) => "the countdown of an account".to_owned(),

@@ -69,6 +69,14 @@ impl Model {
                 require(change != 0, NoChange)?;
                 self.change_debt(account, asset, change, LoanCause::Set);
             }
+            Command::CheckMargin(check) => {
+                require(self.rules >= 22, UnknownRules)?;
+                let account = self.find_account(&check.account).ok_or(UnknownAccount)?;
+                let asset = self.find_asset(&check.asset).ok_or(UnknownAsset)?;
+                require(self.may_sell_short(account), NoShortSales)?;
+                require(!self.stocks_in(asset).is_empty(), NotAStock)?;
+                self.short_sales.to_check.insert((account, asset));
+            }
             _ => unreachable!("it is no command of short sales"),
         }
         Ok(())

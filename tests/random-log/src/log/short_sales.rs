@@ -61,7 +61,11 @@ impl RandomLog {
         let Template { step, steps_min, steps_range, .. } = *template_of(instrument);
         let shares = step * (steps_min + random.below(steps_range));
         let symbol = symbol(instrument);
-        match random.below(12) {
+        match random.below(13) {
+            12 => {
+                let asset = text(random.pick(&["USDT", "USDT", "USDT", "BTC", "NOTHING"]));
+                CheckMargin { envelope, account, asset }.into()
+            }
             0..3 => {
                 let percents = [0, 25, 30, 50, 50, 100, 100, 101];
                 let mut rate = || random.pick(&percents) * (COIN / 100) as u32;

@@ -278,3 +278,40 @@ fn a_revert_restores_a_cash_debt_and_a_pending_buy_in() {
     steer(&setting, &["replay"]).unwrap();
     assert_eq!(get(&setting.start(), "accounts"), before);
 }
+
+#[test]
+fn a_revert_restores_a_pending_margin_call_also_after_a_restart() {
+    let folder = tempfile::tempdir().unwrap();
+    let days = r#"calendar = { entries = [
+        { days = "mon-sun", time = "00:00", status = "TRADING" },
+        { days = "mon-sun", time = "23:59", status = "CLOSED" },
+    ] }"#;
+    let setting = Setting::quiet(folder.path(), &FILE.replace("borrow_fee = \"5%\"", days));
+    let open = |server: &Server| {
+        server.admin("PUT", "instruments/ACME/phase", &json!({ "phase": "TRADING" })).ok();
+    };
+    let mut server = setting.start();
+    // The trading date is then ahead of the clock, so the calendar changes nothing.
+    for _ in 0..2 {
+        server.admin("POST", "end-of-day", &json!({})).ok();
+    }
+    open(&server);
+    let [mut carol, mut dave] = sell_short(&server);
+    dave.limit("ACME", "SELL", "301", "350").ok();
+    carol.limit("ACME", "BUY", "1", "350").ok();
+    // The equity is 25,000, and the position needs 31,395. The margin of 61 shares covers that.
+    server.admin("POST", "end-of-day", &json!({})).ok();
+    for restarts in [false, true] {
+        if restarts {
+            server.stop();
+            server = setting.start();
+        }
+        server.admin("POST", "checkpoints", &json!({ "name": "called" })).ok();
+        for _ in 0..2 {
+            assert_eq!(balance(&server, "carol", "ACME"), [0, 0, 299]);
+            open(&server);
+            assert_eq!(balance(&server, "carol", "ACME"), [0, 0, 238]);
+            revert(&server, "called");
+        }
+    }
+}

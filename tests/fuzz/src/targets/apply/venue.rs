@@ -220,6 +220,10 @@ fn lending_command(choices: &mut Choices<'_>) -> Command {
             RecallShares { envelope, symbol: symbol(choices), account: Text::EMPTY, quantity }
                 .into()
         }
+        3 if choices.byte() < 128 => {
+            let asset = text(choices.pick(&["ETH", "USDT"]));
+            CheckMargin { envelope, account: account_name(choices), asset }.into()
+        }
         _ => {
             let asset = text(choices.pick(&["ETH", "USDT", "BTC"]));
             let borrowed = Amount(choices.extreme().into());
