@@ -61,8 +61,10 @@ impl Engine {
         }
         // An order that rests could fill when the position has changed, so only these may reverse it.
         let may_reverse = order.is_immediate || order.kind == OrderKind::Market;
-        // After a reversal, every other order of its side adds to the new position.
-        let all = quantity + open.into_iter().sum();
+        // After a reversal, every other order of its side adds to the new position. Exits are checked as leftovers
+        // right after an immediate order, and must not hold it up.
+        let adding = open.into_iter().filter(|group| !order.is_immediate || *group > closable);
+        let all = quantity + adding.sum();
         (may_reverse || closes_at_most) && all <= closable + closable
     }
 

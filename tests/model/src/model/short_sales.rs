@@ -217,7 +217,12 @@ impl Model {
             };
             let at_market =
                 sum(&mut of_side.clone().filter(|other| other.request.kind == OrderKind::Market));
-            let fits_reversal = quantity + sum(&mut of_side.clone()) <= 2 * closable;
+            let is_exit = |other: &Order| {
+                let group = self.order_group(other);
+                sum(&mut others.iter().filter(|own| self.order_group(own) == group)) <= closable
+            };
+            let mut adding = of_side.clone().filter(|other| !(trades_now && is_exit(other)));
+            let fits_reversal = quantity + sum(&mut adding) <= 2 * closable;
             if total <= closable {
                 trades_now || at_market <= closable || fits_reversal
             } else {
