@@ -141,6 +141,19 @@ def test_adjusted_downloads_without_a_shared_day_need_a_flag(binary, tmp_path, c
         assert hold(binary, *files, "--stocks", "--no-adjust", *FUNDS)[0] == 100 * (newer[0][0] - older[0][0])
 
 
+@pytest.mark.parametrize("price, is_refused", [(51, False), (25, True)])
+def test_hours_without_a_shared_day_join_unless_they_jump_like_a_split(binary, tmp_path, price, is_refused):
+    def saved(day, price):
+        rows = [(local(day, minute), price, 0, 0) for minute in range(570, 960, 60)]
+        return write(tmp_path, rows, YFINANCE, f"ACME_{day}")
+
+    arguments = [saved(DAYS[0], 50), saved(DAYS[1], price), "--stocks", *FUNDS]
+    if is_refused:
+        assert "give --no-adjust" in refusal(binary, *arguments)
+    else:
+        assert hold(binary, *arguments)[0] == 100
+
+
 @pytest.mark.parametrize("name, step", [("BTCUSDT", 1), ("BTC-USD", 7)])
 def test_downloads_of_a_coin_need_no_shared_day(binary, tmp_path, name, step):
     rows = [(DAYS[0] + timedelta(days=step * number), 50, 0, 0) for number in range(16)]

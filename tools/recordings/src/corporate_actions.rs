@@ -105,7 +105,9 @@ pub(crate) fn find(mut files: Vec<FileDays>, may_be_raw: bool) -> Result<Vec<Ste
         );
     }
     if !are_of_coin(&files) {
-        check_joins(&files, &steps, adjusted.is_some())?;
+        let may_include_dividends =
+            adjusted.is_some() && files.iter().any(FileDays::may_have_dividends);
+        check_joins(&files, &steps, may_include_dividends)?;
     }
     Ok(steps)
 }
@@ -115,9 +117,7 @@ pub(crate) fn find(mut files: Vec<FileDays>, may_be_raw: bool) -> Result<Vec<Ste
 pub(crate) fn are_needed_to_join(files: &[FileDays]) -> bool {
     let is_needed = |file: &FileDays| {
         let first = file.days.iter().min_by_key(|day| day.first);
-        file.is_adjusted
-            || file.has_adjusted_close
-            || first.is_some_and(|day| day.dividend > 0 || day.split > 0)
+        file.may_include_splits() || first.is_some_and(|day| day.dividend > 0 || day.split > 0)
     };
     files.iter().any(is_needed) && !are_of_coin(files)
 }
@@ -131,7 +131,7 @@ fn are_of_coin(files: &[FileDays]) -> bool {
 
 /// A download is adjusted up to the day on which it was made, which it does not name. So without a shared day, nothing
 /// shows what the older of two lacks. Beside an adjusted close, the prices may include splits, but no dividends.
-fn check_joins(files: &[FileDays], steps: &[Step], are_adjusted: bool) -> Result<()> {
+fn check_joins(files: &[FileDays], steps: &[Step], may_include_dividends: bool) -> Result<()> {
     for file in files {
         let Some((older, before)) = file.day_before(files) else { continue };
         let day = &file.days[0];
@@ -141,9 +141,9 @@ fn check_joins(files: &[FileDays], steps: &[Step], are_adjusted: bool) -> Result
         let known = steps.iter().filter(|step| step.time == day.first);
         let jump =
             known.fold(ratio(day.open, before.close), |jump, step| quotient(jump, step.price));
-        let may_include_splits = file.has_adjusted_close || older.has_adjusted_close;
+        let may_include_splits = file.may_include_splits() || older.may_include_splits();
         ensure!(
-            !(are_adjusted || (may_include_splits && is_large(jump))),
+            !(may_include_dividends || (may_include_splits && is_large(jump))),
             "{} and {} have no day in common, so nothing shows whether they are adjusted for the same dividends and \
              splits: download them so that they overlap, or give --no-adjust to play both as they are",
             older.name,
@@ -154,6 +154,16 @@ fn check_joins(files: &[FileDays], steps: &[Step], are_adjusted: bool) -> Result
 }
 
 impl FileDays {
+    fn may_include_splits(&self) -> bool {
+        self.is_adjusted || self.has_adjusted_close
+    }
+
+    /// Yahoo gives shorter candles, and those of currencies, the header of adjusted prices, but adjusts only days for
+    /// dividends.
+    fn may_have_dividends(&self) -> bool {
+        self.candle_ns >= DAY_NS || self.days.iter().any(|day| day.dividend > 0)
+    }
+
     fn end(&self) -> u64 {
         self.days.last().map_or(0, |day| day.last + self.candle_ns)
     }
