@@ -330,3 +330,24 @@ def test_a_configured_calendar_gives_weeks_their_weekdays_and_gets_the_days_of_t
     assert {day.isoweekday() for day in days} == {7, 1, 2, 3, 4}
     rows = numbered(DAYS[:2] + DAYS[3:])
     assert opens(binary, write(tmp_path, rows), "--config", config) == dict(rows)
+
+
+def test_the_flag_for_weeks_does_not_move_candles_with_extended_hours(binary, tmp_path):
+    rows = moving([local(day, minute) for day in DAYS for minute in range(480, 1080, 30)])
+    weeks = numbered(date(2024, 3, 1) + timedelta(days=7 * number) for number in range(6))
+    paths = write_moving(tmp_path, rows), write(tmp_path, weeks, name="BOLT")
+    assert "`--dated-by last`" in refusal(binary, *paths, "--stocks")
+    days = opens(binary, *paths, "--stocks", "--dated-by", "last")
+    assert days == {time.date(): price for time, price in rows if (time.hour, time.minute) == (9, 30)}
+
+
+def test_sundays_among_mondays_do_not_end_their_weeks(binary, tmp_path):
+    dates = MONDAYS[:6] + [monday - timedelta(days=1) for monday in MONDAYS[6:]]
+    assert "`--dated-by first`" in refusal(binary, write(tmp_path, numbered(dates)), "--stocks")
+
+
+def test_an_index_with_whole_times_precedes_a_date_of_six_digits(binary, tmp_path):
+    path = tmp_path / "ACME.csv"
+    lines = [f"{day},{day:%Y%m},{price},{price},{price},{price},9000" for day, price in numbered(DAYS)]
+    path.write_text("\n".join([",date,open,high,low,close,volume", *lines]))
+    assert opens(binary, path, "--stocks") == dict(numbered(DAYS))

@@ -130,9 +130,13 @@ impl Dating<'_> {
             let mut pairs = finished.array_windows();
             pairs.all(|[week, next]| !week_of(week.first, dated_by).contains(&next.first))
         };
+        // No holiday ends a week on a Sunday. Such a date comes from another time zone.
+        let may_end_week = |week: &Period| {
+            weekday_of(week.first) == usual || opens_on_weekday(self.calendar, week.first)
+        };
         let shown = match (fits(DatedBy::First), fits(DatedBy::Last)) {
             (true, false) => Some(DatedBy::First),
-            (false, true) => Some(DatedBy::Last),
+            (false, true) if finished.iter().all(may_end_week) => Some(DatedBy::Last),
             (true, true) if usual == MONDAY => Some(DatedBy::First),
             _ => None,
         };
@@ -249,7 +253,7 @@ fn month_of(date: u32) -> RangeInclusive<u32> {
     day_of_month(month) as u32..=day_of_month(month + 1) as u32 - 1
 }
 
-fn days_of(candle: &Range<Stamp>) -> u32 {
+pub(crate) fn days_of(candle: &Range<Stamp>) -> u32 {
     ((candle.end.0 - candle.start.0 + DAY_NS / 2) / DAY_NS) as u32
 }
 

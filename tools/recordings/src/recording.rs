@@ -147,9 +147,9 @@ impl Recording {
         dated_by: Option<DatedBy>,
     ) -> Result<Vec<Option<SessionFit>>> {
         if dated_by == Some(DatedBy::Last) {
-            return self.follow(
-                fits.into_iter().map(|fit| fit.map(SessionFit::with_end_dating)).collect(),
-            );
+            let has_periods = fits.iter().flatten().any(SessionFit::has_weeks_or_months);
+            let dated = fits.into_iter().map(|fit| Some(fit?.with_end_dating(has_periods)));
+            return self.follow(dated.collect());
         }
         for (listing, fit) in self.listings.iter().zip(&fits) {
             ensure!(
@@ -447,8 +447,8 @@ impl Recording {
         );
         ensure!(
             readings.len() == 1,
-            "{name} was adjusted for dividends and splits by itself, so it does not join the other files of \
-             {symbol}: convert all their originals with one command"
+            "{name} was converted by itself, so its dividends and splits cannot be matched with those of the other \
+             files of {symbol}: convert all their originals with one command"
         );
         Ok(*reading)
     }

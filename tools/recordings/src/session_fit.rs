@@ -8,7 +8,7 @@ use feed::update::{Change, MarketUpdate};
 use protocol::calendar::TradingCalendar;
 use protocol::{MILLISECOND_NS, MINUTE_NS, SECOND_NS, Stamp};
 
-use crate::candle_dates::{EndDating, is_daily_or_longer};
+use crate::candle_dates::{EndDating, days_of, is_daily_or_longer};
 use crate::trading_days::sessions_on;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -86,10 +86,18 @@ impl SessionFit {
         !self.overrun_sessions.is_subset(&self.opened_sessions)
     }
 
-    /// An empty fit, for which candles are dated by their end unless those so far have shown the opposite.
-    pub(crate) fn with_end_dating(self) -> SessionFit {
-        let is_dated_by_start =
-            self.overrun_sessions.is_empty() && !self.opened_sessions.is_empty();
+    pub(crate) fn has_weeks_or_months(&self) -> bool {
+        self.long_candles.iter().any(|candle| days_of(candle) > 1)
+    }
+
+    /// An empty fit, for which candles are dated by their end unless those so far have shown the opposite. Beside weeks
+    /// or months they must suggest it, because the user may mean only those, and candles would then play too early.
+    pub(crate) fn with_end_dating(self, has_periods: bool) -> SessionFit {
+        let is_dated_by_start = if has_periods {
+            !self.suggests_end_dating()
+        } else {
+            self.overrun_sessions.is_empty() && !self.opened_sessions.is_empty()
+        };
         SessionFit {
             end_dating: (!is_dated_by_start).then(EndDating::default),
             ..SessionFit::new(self.calendar)

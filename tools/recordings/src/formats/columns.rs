@@ -297,6 +297,9 @@ impl Columns {
             .find(|position| !taken.contains(position) && time_at(*position).is_some());
         let found = if header.is_stated(Column::Time) {
             named
+        } else if named.is_some_and(is_short_date) && !self.has(Column::TimeOfDay) {
+            // Beside a whole time, six digits may be a month.
+            unnamed.or(other).or(named)
         } else if self.layout == Layout::Candles {
             named.or(unnamed).or(other.filter(|_| !self.has(Column::CloseTime)))
         } else if is_day && !self.has(Column::TimeOfDay) {
