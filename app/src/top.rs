@@ -59,6 +59,8 @@ fn find_target(args: &arguments::Top) -> Result<ExchangeAddress> {
         let variables = Variables::read(file).with_context(|| {
             format!("{}: name a running exchange with --data or --url", file.display())
         })?;
+        variables.check("BASE_HTTP")?;
+        variables.check("ADMIN_TOKEN")?;
         (node_bases(&variables), None, Some(variables))
     } else if let Some(url) =
         args.url.as_ref().filter(|_| args.data.is_none() && args.config.is_none())

@@ -135,16 +135,16 @@ fn variables_are_read_as_a_shell_would() {
 }
 
 #[test]
-fn a_variable_with_an_unclosed_quote_is_named_without_its_value() {
+fn a_variable_with_an_unclosed_quote_fails_only_when_it_is_needed() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("demo.env");
     for value in ["\"hidden", "it's hidden", "hidden\\"] {
         std::fs::write(&path, format!("# A='\nB=1 # it's fine\nSECRET={value}\nC=2\n")).unwrap();
-        let error = Variables::read(&path).err().unwrap();
-        assert_eq!(
-            format!("{error:#}"),
-            "line 3: SECRET has an unclosed quote or ends in a backslash: close the value on that line"
-        );
+        let variables = Variables::read(&path).unwrap();
+        assert_eq!(variables.need("C").unwrap(), "2");
+        let error = variables.need("SECRET").unwrap_err().to_string();
+        let expected = "line 3: SECRET has an unclosed quote or ends in a backslash: close the value on that line";
+        assert_eq!(error, format!("{}, {expected}", path.display()));
     }
 }
 
