@@ -245,9 +245,12 @@ impl Streams {
                 self.ahead.get(&instrument.id).map_or(elapsed.before, |it| elapsed.before.max(*it));
             let elapsed = Elapsed { before, now: elapsed.now.max(before) };
             let awaits_prices = self.publisher.awaits_prices(instrument, before);
-            let streams = self.symbol_streams.get_mut(*index).into_iter().flatten();
-            for stream in streams.filter(|stream| !awaits_prices || stream.has_only_changes()) {
-                stream.send_due(elapsed, instrument, &mut self.publisher);
+            for stream in self.symbol_streams.get_mut(*index).into_iter().flatten() {
+                if awaits_prices {
+                    stream.send_due_changes(elapsed, instrument, &mut self.publisher);
+                } else {
+                    stream.send_due(elapsed, instrument, &mut self.publisher);
+                }
             }
         }
         for stream in &mut self.market_streams {

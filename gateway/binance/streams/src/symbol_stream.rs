@@ -119,9 +119,27 @@ impl SymbolStream {
         Some((stream, &mut self.subscribers))
     }
 
-    /// Whether its periodic messages list changes, and show no state.
-    pub(super) fn has_only_changes(&self) -> bool {
-        matches!(self.state, State::Depth(..) | State::Sbe(SbeStream::Depth(_)))
+    /// Like `send_due`, while the instrument's generated prices are behind. Messages that show a state wait.
+    pub(super) fn send_due_changes(
+        &mut self,
+        elapsed: Elapsed,
+        instrument: &Instrument,
+        publisher: &mut Publisher,
+    ) {
+        match (self.topic, &mut self.state) {
+            (_, State::Depth(..) | State::Sbe(SbeStream::Depth(_))) => {
+                self.send_due(elapsed, instrument, publisher);
+            }
+            // The candles that close meanwhile are sent when their prices come.
+            (
+                Topic::Kline(interval, _) | Topic::ContinuousKline(interval),
+                State::Kline { next_close: next_close @ None, .. },
+            ) => {
+                let offset = candle_offset(self.topic, interval, instrument, elapsed.now);
+                *next_close = Some(interval.next_open(elapsed.before, offset));
+            }
+            _ => {}
+        }
     }
 
     /// Called for a new subscriber. A stream that shows a state sends it at the next boundary, even if
@@ -328,10 +346,7 @@ impl State {
         let (Topic::Kline(interval, _) | Topic::ContinuousKline(interval)) = topic else { return };
         let State::Kline { is_due, next_close } = self else { return };
         let instrument = output.instrument;
-        let offset = match topic {
-            Topic::Kline(_, zone @ Zone::Utc8) => zone.offset_minutes(),
-            _ => instrument.candle_offset_minutes(interval, elapsed.now),
-        };
+        let offset = candle_offset(topic, interval, instrument, elapsed.now);
         let symbol = shown_symbol(instrument);
         let write = match topic {
             Topic::ContinuousKline(_) => payload::continuous_kline,
@@ -422,6 +437,14 @@ impl State {
             output
                 .send(|json| payload::reference_price(json, instrument.symbol(), price, boundary));
         }
+    }
+}
+
+/// The minutes east of UTC in which a stream's candles begin.
+fn candle_offset(topic: Topic, interval: Interval, instrument: &Instrument, now: Stamp) -> i32 {
+    match topic {
+        Topic::Kline(_, zone @ Zone::Utc8) => zone.offset_minutes(),
+        _ => instrument.candle_offset_minutes(interval, now),
     }
 }
 

@@ -41,7 +41,7 @@ fn playing() -> Options {
 
 #[test]
 fn the_first_message_waits_for_current_prices() {
-    let names = "depth5@100ms depth20 ticker miniTicker avgPrice kline_1s obi obi@0ms consolidated";
+    let names = "depth5@100ms depth20 ticker miniTicker avgPrice obi obi@0ms consolidated";
     for name in names.split(' ') {
         let mut venue = Venue::unused(&playing());
         let client = venue.socket(&[&format!("btcusdt@{name}")]);
@@ -58,6 +58,25 @@ fn the_first_message_waits_for_current_prices() {
         let texts = client.texts();
         assert!(texts.len() == 1 && texts[0].contains(price), "{name}: {texts:?}");
     }
+}
+
+#[test]
+fn the_candles_that_close_during_the_wait_come_with_the_prices() {
+    let mut venue = Venue::unused(&playing());
+    let client = venue.socket(&["btcusdt@kline_1s"]);
+    for ms in [10_100, 11_000, 12_000] {
+        venue.at(ms, &[]);
+    }
+    assert_eq!(client.messages(), Vec::<Value>::new());
+    venue.play(12_150, 777);
+    venue.at(13_000, &[]);
+    let seconds = Vec::from_iter(
+        client
+            .messages()
+            .iter()
+            .map(|message| (message["k"]["t"].as_u64().unwrap() - BEGIN / MS) / 1_000),
+    );
+    assert_eq!(seconds, [10, 11, 12]);
 }
 
 #[test]
