@@ -120,6 +120,11 @@ pub fn config(command: &arguments::Config, out: &mut dyn Write) -> Result<()> {
 
 /// What the next start would change, and what it would leave different from the file.
 fn plan_text(settings: &arguments::Settings) -> Result<String> {
+    // The plan of no file has no changes, which would read as if the user's file had none.
+    ensure!(
+        settings.config.is_some(),
+        "name the file to plan with --config FILE; that of `serve --stocks` is stocks.toml"
+    );
     let config = load(settings)?;
     let data = &config.local.data_directory;
     let mut engine = engine_of(data)?;
@@ -353,6 +358,14 @@ mod tests {
             let plan = outcry(&["config", "plan"], &data);
             assert!(plan.contains("nothing to propose"), "after {commands}: {plan}");
         }
+    }
+
+    #[test]
+    fn a_plan_needs_a_file() {
+        let folder = tempfile::tempdir().unwrap();
+        let settings =
+            arguments::Settings { config: None, data: Some(folder.path().into()), set: vec![] };
+        assert!(plan_text(&settings).unwrap_err().to_string().contains("--config FILE"));
     }
 
     #[test]
