@@ -2,6 +2,7 @@
 
 import json
 import runpy
+import subprocess
 from datetime import UTC, date, datetime
 from decimal import ROUND_DOWN, Decimal
 
@@ -94,7 +95,8 @@ def test_a_week_with_a_recall_and_a_shortfall_equals_each_days_report(binary, tm
 
         def report(day):
             flags = ["--account=demo-a", "--json", "--data", data]
-            return json.loads(run(binary, "report", "day", day.isoformat(), *flags))
+            # While the database catches up, the standard error says so.
+            return json.loads(subprocess.check_output([binary, "report", "day", day.isoformat(), *flags], timeout=60))
 
         until(lambda: report(days[-1])["performance"].get("borrowFees", "0").strip("0."), "the last day's report")
         for day, (fee, balances) in expected.items():
