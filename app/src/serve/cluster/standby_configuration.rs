@@ -48,8 +48,9 @@ impl ConfigurationWatch {
         if self.compared.as_ref() != Some(&self.state) {
             let describe = |difference| {
                 format!(
-                    "configuration: it differs from the primary's ({difference}). Start this standby with the \
-                     primary's configuration"
+                    "configuration: it differs from what the primary has applied ({difference}). Start this standby \
+                     with the primary's configuration. If it has that already, restart the primary with this version \
+                     of outcry, so that it applies it"
                 )
             };
             let (differences, _) = start.compare_with(&self.state, &self.sealer);

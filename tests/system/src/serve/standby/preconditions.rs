@@ -21,7 +21,7 @@ fn another_configuration_prevents_the_fence_and_a_forced_promotion_does_not_appl
     let outdated = sites.setting_with(2, &account_with_secret("leaked")).set("standby.of", &of);
     copy_key(&setting, &outdated);
     let standby = outdated.start();
-    wait_for(&standby, "/readyz", "configuration: it differs from the primary's");
+    wait_for(&standby, "/readyz", "configuration: it differs from what the primary has applied");
     let settings = outdated.settings_at(&standby.http);
     let promote = |force| output(|out| outcry::standby::promote(&settings, force, out));
     assert!(promote(false).unwrap_err().contains("configuration"));
@@ -31,6 +31,26 @@ fn another_configuration_prevents_the_fence_and_a_forced_promotion_does_not_appl
     assert!(text.contains("without loss") && text.contains("it is not applied"), "{text}");
     assert!(open_orders(&standby, &Credentials::new("own-key", "replaced")).is_ok());
     assert!(open_orders(&standby, &Credentials::new("own-key", "leaked")).is_err());
+}
+
+#[test]
+fn a_configuration_that_the_primary_has_not_applied_names_the_restart_that_helps() {
+    let sites = Sites::new(2);
+    let primary = sites.setting_with(1, &account_with_secret("old")).start();
+    let edited = sites.setting_with(1, &account_with_secret("new"));
+    let of = sites.addresses(2, &[1]).join(",");
+    let same = sites.setting_with(2, &account_with_secret("new")).set("standby.of", &of);
+    copy_key(&edited, &same);
+    let standby = same.start();
+    wait_for(&standby, "/readyz", "If it has that already, restart the primary");
+
+    primary.stop();
+    let _primary = edited.start();
+    let settings = same.settings_at(&standby.http);
+    until("the promotion", || {
+        output(|out| outcry::standby::promote(&settings, false, out)).is_ok()
+    });
+    assert!(open_orders(&standby, &Credentials::new("own-key", "new")).is_ok());
 }
 
 #[test]
