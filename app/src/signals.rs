@@ -73,6 +73,10 @@ fn stop_with_parent(signals: &Signals) {
     let stop = Arc::clone(&signals.stop);
     std::thread::spawn(move || {
         let _ = std::io::copy(&mut std::io::stdin(), &mut std::io::sink());
+        // Only the parent moves a virtual clock. Once it stands, no thread wakes to see a stop, not even SIGTERM.
+        if platform::virtual_clock::is_in_use() {
+            std::process::exit(1);
+        }
         stop.store(true, Ordering::Release);
     });
 }

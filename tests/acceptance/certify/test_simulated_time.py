@@ -1,10 +1,15 @@
 """Runs `outcry certify` on bots that trade rarely, and checks that the clock changes no verdict."""
 
+import os
 import re
+import select
 import shutil
+import subprocess
 from pathlib import Path
+from signal import SIGKILL, pidfd_send_signal
 
 import pytest
+from support.commands import client_environment
 
 FOLDER = Path(__file__).parent
 RARE = ["--", "python3", FOLDER / "rare_bot.py"]
@@ -99,3 +104,24 @@ def test_a_verdict_does_not_wait_for_later_scenarios(run, tmp_path_factory):
     lines = log.read_text().splitlines()
     first_words = [line.partition(" ")[0] for line in lines]
     assert "started" in first_words[first_words.index("reset") : first_words.index("slow")]
+
+
+def exchange_of(certify_process):
+    children = " ".join(file.read_text() for file in Path(f"/proc/{certify_process.pid}/task").glob("*/children"))
+    [pid] = [pid for pid in children.split() if b"--with-parent" in Path(f"/proc/{pid}/cmdline").read_bytes()]
+    return os.pidfd_open(int(pid))
+
+
+def test_an_exchange_whose_clock_stands_ends_when_certify_is_killed(binary, tmp_path, tmp_path_factory):
+    started = tmp_path_factory.mktemp("output") / "started"
+    os.mkfifo(started)
+    bot = f"echo > {started}; exec python3 {FOLDER}/rare_bot.py clock 360000000"
+    command = [binary, "certify", "--only", "calm", "--clock", "simulated", "--", "sh", "-c", bot]
+    with subprocess.Popen(command, cwd=tmp_path, env=client_environment()) as process:
+        started.read_text()
+        exchange = exchange_of(process)
+        process.kill()
+    has_ended, _, _ = select.select([exchange], [], [], 120)
+    if not has_ended:
+        pidfd_send_signal(exchange, SIGKILL)
+    assert has_ended
