@@ -617,19 +617,19 @@ fn the_example_is_complete_and_a_venue_starts_from_it() {
     assert!(exchange.plan(EXAMPLE).unwrap().is_empty());
     let config = parse(EXAMPLE, "example.toml").unwrap();
     assert_eq!(config.local, load(None, [], &[]).unwrap().local, "the example states the defaults");
-    for setting in SETTINGS.iter().filter(|setting| is_for_users(setting.about)) {
+    for setting in SETTINGS.iter().filter(|setting| is_for_users(setting.key)) {
         let name = setting.key.split('.').next_back().unwrap();
         assert!(EXAMPLE.lines().any(|line| line.starts_with(&format!("{name} = "))), "{name}");
     }
 }
 
-fn is_for_users(about: &str) -> bool {
-    !about.starts_with("For tests:")
+fn is_for_users(key: &str) -> bool {
+    !["server.assume_load", "server.tiny_sizes"].contains(&key)
 }
 
 #[test]
 fn the_documentation_has_a_row_for_every_setting() {
-    for setting in SETTINGS.iter().filter(|setting| is_for_users(setting.about)) {
+    for setting in SETTINGS.iter().filter(|setting| is_for_users(setting.key)) {
         let empty = if setting.allowed().starts_with("a list") { "[]" } else { "\"\"" };
         let default = if setting.default.is_empty() { empty } else { setting.default };
         let allowed = setting.allowed();
@@ -639,8 +639,12 @@ fn the_documentation_has_a_row_for_every_setting() {
             "a path of a PEM file; empty: none" => "a PEM file",
             other => other,
         };
-        let row = format!("| `{}` | `{default}` | {allowed} | {} |", setting.key, setting.about);
-        assert!(DOCUMENTATION.contains(&row), "docs/reference/configuration.md lacks:\n{row}");
+        let row = format!("| `{}` | `{default}` | {allowed} | ", setting.key);
+        let meaning = DOCUMENTATION.lines().find_map(|line| line.strip_prefix(&row));
+        assert!(
+            meaning.is_some_and(|text| text.ends_with(". |")),
+            "docs/reference/configuration.md lacks:\n{row}Its meaning. |"
+        );
     }
 }
 

@@ -18,12 +18,12 @@ pub(super) const GIB: u64 = 1 << 30;
 /// The maximum of a size that has no practical limit. Sums of such sizes do not overflow.
 pub(super) const UNBOUNDED: u64 = 1 << 60;
 
-/// One local setting: its key in the file and on the command line, its default and its documentation.
+/// One local setting: its key in the file and on the command line, and its default. Its meaning is described in
+/// `docs/reference/configuration.md`.
 #[derive(Clone)]
 pub struct Setting {
     pub key: &'static str,
     pub default: &'static str,
-    pub about: &'static str,
     pub(super) value: Value,
 }
 

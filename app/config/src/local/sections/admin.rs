@@ -7,7 +7,6 @@ pub(super) const SETTINGS: &[Setting] = &[
     Setting {
         key: "admin.token",
         default: "",
-        about: "Token for the [admin API](admin.md#access).",
         value: Text(
             "printable ASCII text without spaces; empty: the admin API is off",
             |local, text| {
@@ -19,14 +18,11 @@ pub(super) const SETTINGS: &[Setting] = &[
     Setting {
         key: "admin.generate_token",
         default: "false",
-        about: "Derives `admin.token` from `secret.key`, unless it is given. Commands read it from the data folder.",
         value: Flag(|local| &mut local.generates_admin_token),
     },
     Setting {
         key: "admin.page_token",
         default: "",
-        about: "Token for the [web UI](../operate/web-ui.md). It can trade for any account, change \
-                prices and phases, set faults, change the leader and kill demo nodes. It cannot manage API keys or move funds.",
         value: Text(
             "printable ASCII text without spaces; empty: none, but a demo generates one at each \
              start",
@@ -40,7 +36,6 @@ pub(super) const SETTINGS: &[Setting] = &[
     Setting {
         key: "admin.remote",
         default: "false",
-        about: "Accepts admin API requests from other machines.",
         value: Flag(|it| &mut it.gateway.admin_remote),
     },
 ];

@@ -8,8 +8,6 @@ use crate::local::values::items;
 pub(super) const SETTINGS: &[Setting] = &[Setting {
     key: "demo.extras",
     default: "tls,itch,fix",
-    about: "Features that a demo switches on, unless their own settings are given. Test fixtures set \
-            `fix`.",
     value: Text("a list of tls, itch and fix, or none", |local, text| {
         let has = |name: &str| items(text).any(|it| it == name);
         let is_known = items(text).all(|it| ["tls", "itch", "fix", "none"].contains(&it));

@@ -9,7 +9,6 @@ pub(super) const SETTINGS: &[Setting] = &[
     Setting {
         key: "fanout.url",
         default: "",
-        about: "NATS servers to which events and market data are [published](fanout.md).",
         value: Text(
             "nats://[USER:PASSWORD@]HOST[:PORT], or tls://…, or a list of them; empty: off",
             |local, text| {
@@ -24,14 +23,11 @@ pub(super) const SETTINGS: &[Setting] = &[
     Setting {
         key: "fanout.certificates",
         default: "",
-        about: "Certificates to trust for NATS servers, in addition to the public root \
-                certificates.",
         value: PemFile(|it| &mut it.fanout.certificates),
     },
     Setting {
         key: "fanout.stream",
         default: "OUTCRY",
-        about: "Name of the JetStream stream. It is created if it does not exist.",
         value: Text("1 to 64 letters, digits, _ and -", |local, text| {
             fanout::is_stream_name(text).then(|| local.fanout.stream = text.to_owned())
         }),
@@ -39,7 +35,6 @@ pub(super) const SETTINGS: &[Setting] = &[
     Setting {
         key: "fanout.subject",
         default: "outcry",
-        about: "Prefix of every NATS subject.",
         value: Text("1 to 64 letters, digits, _ and -, in dot-separated parts", |local, text| {
             fanout::is_subject(text).then(|| local.fanout.subject = text.to_owned())
         }),
@@ -47,7 +42,6 @@ pub(super) const SETTINGS: &[Setting] = &[
     Setting {
         key: "fanout.topics",
         default: "trade,depth@100ms,kline_1m,obi",
-        about: "Market streams to publish for each symbol.",
         value: Text(
             "a list of stream names without the symbol and its @, except orders: \
              [binance.md](binance.md#streams)",
@@ -57,14 +51,11 @@ pub(super) const SETTINGS: &[Setting] = &[
     Setting {
         key: "fanout.stream_bytes_max",
         default: "1073741824",
-        about: "Size limit of a newly created stream. Above it, JetStream discards the oldest \
-                messages.",
         value: Number(16 * MIB..=UNBOUNDED, "{} bytes", U64(|it| &mut it.fanout.stream_bytes_max)),
     },
     Setting {
         key: "fanout.stream_replicas",
         default: "1",
-        about: "Number of NATS servers that store a newly created stream.",
         value: Number(1..=5, "{} servers", U8(|it| &mut it.fanout.stream_replicas)),
     },
 ];

@@ -12,8 +12,6 @@ pub(super) const SETTINGS: &[Setting] = &[
     Setting {
         key: "feed.sources",
         default: "",
-        about: "Other venues' order books that `serve` [follows](feed.md#serve-a-feed). If the \
-                list is empty, `serve` shows the books of a separate feed process, if one runs.",
         value: Text(
             "a list of VENUE:SYMBOL, as in `binance:BTCUSDT`; VENUE is binance, binance-us, binance-usdm, \
              bitget, bitget-usdt-futures, bitget-coin-futures, bitget-usdc-futures, generated-a or generated-b",
@@ -23,7 +21,6 @@ pub(super) const SETTINGS: &[Setting] = &[
     Setting {
         key: "feed.generated",
         default: "moving",
-        about: "How [generated venues](feed.md#generated-venues) move.",
         value: choice!(feed.motion {
             "moving" => Motion::Moving,
             "following" => Motion::Following,
@@ -33,7 +30,6 @@ pub(super) const SETTINGS: &[Setting] = &[
     Setting {
         key: "feed.ws_urls",
         default: "",
-        about: "Overrides the WebSocket URLs of venues.",
         value: Text("a list of VENUE=URL with ws or wss", |local, text| {
             feed_list(text, '=').map(|list| local.feed.ws_urls = list)
         }),
@@ -41,7 +37,6 @@ pub(super) const SETTINGS: &[Setting] = &[
     Setting {
         key: "feed.rest_urls",
         default: "",
-        about: "Overrides the REST URLs of venues.",
         value: Text("a list of VENUE=URL with http or https", |local, text| {
             feed_list(text, '=').map(|list| local.feed.rest_urls = list)
         }),
@@ -49,7 +44,6 @@ pub(super) const SETTINGS: &[Setting] = &[
     Setting {
         key: "feed.proxy",
         default: "",
-        about: "HTTP proxy (CONNECT) for connections to venues.",
         value: Text(
             "http://[USER:PASSWORD@]HOST:PORT; empty: `HTTPS_PROXY`, if it is set",
             |local, text| {
@@ -63,13 +57,11 @@ pub(super) const SETTINGS: &[Setting] = &[
     Setting {
         key: "feed.certificates",
         default: "",
-        about: "Certificates to trust for feeds, in addition to the public root certificates.",
         value: PemFile(|it| &mut it.feed.certificates),
     },
     Setting {
         key: "feed.bitget_version",
         default: "v2",
-        about: "The version of Bitget's WebSocket API.",
         value: Text("v2, v3", |local, text| {
             word(text, &["v2", "v3"]).map(|it| local.feed.bitget_version = Some(it))
         }),
@@ -77,7 +69,6 @@ pub(super) const SETTINGS: &[Setting] = &[
     Setting {
         key: "feed.bitget_channel",
         default: "books",
-        about: "Bitget's depth channel: the full book, or that number of best levels.",
         value: Text(
             "books, books1, books5, books15 (v2 only), books50 (v3 only)",
             |local, text| {
@@ -88,7 +79,6 @@ pub(super) const SETTINGS: &[Setting] = &[
     Setting {
         key: "feed.levels_max",
         default: "1000",
-        about: "Price levels kept per side of another venue's book.",
         value: Number(
             0..=65_536,
             "{} levels; 0 keeps all that the venue sends",
@@ -98,13 +88,11 @@ pub(super) const SETTINGS: &[Setting] = &[
     Setting {
         key: "feed.delay_max_ms",
         default: "2000",
-        about: "Data of another venue that is delayed by more than this is [stale](feed.md#freshness).",
         value: Number(500..=3_600_000, "{} milliseconds", U64(|it| &mut it.feed.delay_max_ms)),
     },
     Setting {
         key: "feed.log_segment_bytes",
         default: "16777216",
-        about: "Size of a segment file of the feed log.",
         value: Number(
             MIB..=GIB,
             "{} bytes, a multiple of 4096",
@@ -116,7 +104,6 @@ pub(super) const SETTINGS: &[Setting] = &[
     Setting {
         key: "feed.log_bytes_max",
         default: "268435456",
-        about: "Size limit of the feed log. Older segments are deleted, but two are always kept.",
         value: Number(2 * MIB..=UNBOUNDED, "{} bytes", U64(|it| &mut it.feed.log_bytes_max)),
     },
 ];

@@ -20,25 +20,21 @@ pub(super) const SETTINGS: &[Setting] = &[
     Setting {
         key: "fix.order_entry",
         default: "",
-        about: "Address of the FIX port for order entry. A demo sets it.",
         value: Text(ADDRESS, |local, text| set_address(&mut local.gateway.fix.order_entry, text)),
     },
     Setting {
         key: "fix.drop_copy",
         default: "",
-        about: "Address of the FIX port for drop copy sessions. A demo sets it.",
         value: Text(ADDRESS, |local, text| set_address(&mut local.gateway.fix.drop_copy, text)),
     },
     Setting {
         key: "fix.market_data",
         default: "",
-        about: "Address of the FIX port for market data. A demo sets it.",
         value: Text(ADDRESS, |local, text| set_address(&mut local.gateway.fix.market_data, text)),
     },
     Setting {
         key: "fix.comp_id",
         default: "OUTCRY",
-        about: "TargetCompID that selects standard FIX. `SPOT` selects Binance FIX.",
         value: Text("1 to 16 letters, digits, _ and -, but not SPOT", |local, text| {
             is_comp_id(text).then(|| text.clone_into(&mut local.gateway.fix.comp_id))
         }),
@@ -46,8 +42,6 @@ pub(super) const SETTINGS: &[Setting] = &[
     Setting {
         key: "fix.reset_time",
         default: "00:00:00",
-        about: "Daily end time of standard FIX sessions. After it, a Logon with a lower \
-             MsgSeqNum starts the numbers again.",
         value: Text(TIME_ALLOWED, |local, text| {
             parse_time(text).map(|it| local.gateway.fix.reset_time_s = it)
         }),
@@ -55,7 +49,6 @@ pub(super) const SETTINGS: &[Setting] = &[
     Setting {
         key: "fix.resend_messages",
         default: "100000",
-        about: "Number of messages that each standard FIX session keeps for resend requests.",
         value: Number(
             100..=10_000_000,
             "{} messages",

@@ -19,8 +19,6 @@ pub(super) const SETTINGS: &[Setting] = &[
     Setting {
         key: "itch.groups",
         default: "",
-        about: "Multicast groups of the [ITCH feed](itch.md): line A, and optionally line B. Use the same \
-                on all nodes. A demo sets them.",
         value: Text(
             "a list of one or two different GROUP:PORT, such as 239.255.77.1:9100; empty: off",
             |local, text| multicast_groups(text).map(|groups| local.itch.groups = groups),
@@ -29,7 +27,6 @@ pub(super) const SETTINGS: &[Setting] = &[
     Setting {
         key: "itch.interface",
         default: "127.0.0.1",
-        about: "Address of the network interface from which the packets are sent.",
         value: Text("an IPv4 address of this machine", |local, text| {
             text.parse().ok().map(|address| local.itch.interface = address)
         }),
@@ -37,8 +34,6 @@ pub(super) const SETTINGS: &[Setting] = &[
     Setting {
         key: "itch.xdp_interface",
         default: "",
-        about: "Network interface on which the packets are sent [through AF_XDP](itch.md#sending-through-af_xdp), \
-                in place of `itch.interface`. Receivers on this machine then get nothing.",
         value: Text("a name, such as eth1; empty: UDP sockets", |local, text| {
             local.itch.xdp_interface = (!text.is_empty()).then(|| text.to_owned());
             Some(())
@@ -47,37 +42,31 @@ pub(super) const SETTINGS: &[Setting] = &[
     Setting {
         key: "itch.ttl",
         default: "0",
-        about: "Time to live of the packets. 0 keeps them on this machine, and 1 in its subnet.",
         value: Number(0..=255, "{}", U8(|it| &mut it.itch.ttl)),
     },
     Setting {
         key: "itch.requests",
         default: "",
-        about: "UDP address of the retransmission server.",
         value: Text(ADDRESS, |local, text| set_address(&mut local.itch.requests, text)),
     },
     Setting {
         key: "itch.snapshots",
         default: "",
-        about: "TCP address of the snapshot server.",
         value: Text(ADDRESS, |local, text| set_address(&mut local.itch.snapshots, text)),
     },
     Setting {
         key: "itch.resend_messages",
         default: "1000000",
-        about: "Number of messages that are kept for retransmission. Each takes about 45 bytes of memory.",
         value: Number(100..=100_000_000, "{} messages", U64(|it| &mut it.itch.resend_messages)),
     },
     Setting {
         key: "itch.requests_per_second",
         default: "1000",
-        about: "Number of retransmission requests from one IP address that get a response.",
         value: Number(1..=1_000_000, "{} requests", U32(|it| &mut it.itch.requests_per_second)),
     },
     Setting {
         key: "itch.drop_percent",
         default: "0",
-        about: "Share of the packets that each line omits, to test a receiver.",
         value: Number(0..=99, "{} percent", U8(|it| &mut it.itch.drop_percent)),
     },
 ];

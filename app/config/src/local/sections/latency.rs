@@ -5,17 +5,10 @@ use crate::local::setting::Setting;
 use crate::local::setting::Value::{Flag, Number};
 
 pub(super) const SETTINGS: &[Setting] = &[
-    Setting {
-        key: "latency.measure",
-        default: "true",
-        about: "Measures [order latency](../operate/monitoring.md#latency) by stage.",
-        value: Flag(|it| &mut it.measures_latency),
-    },
+    Setting { key: "latency.measure", default: "true", value: Flag(|it| &mut it.measures_latency) },
     Setting {
         key: "latency.traced_orders",
         default: "1000000",
-        about: "Number of recent orders that can be [traced](admin.md#latency). Each uses 64 \
-                bytes of memory once it is placed.",
         value: Number(0..=100_000_000, "{} orders", Usize(|it| &mut it.gateway.traced_orders)),
     },
 ];

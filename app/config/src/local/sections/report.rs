@@ -7,13 +7,11 @@ pub(super) const SETTINGS: &[Setting] = &[
     Setting {
         key: "report.enabled",
         default: "false",
-        about: "Makes `serve` write the [history database](../operate/history-database.md).",
         value: Flag(|it| &mut it.report.is_enabled),
     },
     Setting {
         key: "report.url",
         default: "",
-        about: "Location of the history database.",
         value: Text(
             "sqlite:PATH, postgres://USER:PASSWORD@HOST:PORT/DATABASE or KEY=VALUE pairs as for \
              psql; empty: `report.db` in the data folder",
@@ -27,8 +25,6 @@ pub(super) const SETTINGS: &[Setting] = &[
     Setting {
         key: "report.certificates",
         default: "",
-        about: "Certificates to trust for database servers, in addition to the public root \
-                certificates.",
         value: PemFile(|it| &mut it.report.certificates),
     },
 ];

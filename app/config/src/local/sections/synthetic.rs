@@ -8,19 +8,16 @@ pub(super) const SETTINGS: &[Setting] = &[
     Setting {
         key: "synthetic.spread",
         default: "0.02%",
-        about: "Spread of a [synthetic book](../concepts/fills.md#synthetic-books), at least one tick.",
         value: Text(RATES, |it, text| rate(text).ok().map(|rate| it.book_shape.spread = rate)),
     },
     Setting {
         key: "synthetic.slippage",
         default: "0.01%",
-        about: "Distance from its best level to the next. With 0 there is only one level.",
         value: Text(RATES, |it, text| rate(text).ok().map(|rate| it.book_shape.slippage = rate)),
     },
     Setting {
         key: "synthetic.depth",
         default: "auto",
-        about: "Quantity at its best level. `auto` follows the recent volume.",
         value: Text("a quantity of the base asset, or auto", |it, text| {
             depth(text).ok().map(|depth| it.book_shape.depth = depth)
         }),
