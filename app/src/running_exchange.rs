@@ -1,4 +1,4 @@
-//! What advice needs to know of the running exchange, so that its commands work when they are pasted.
+//! The facts about the running exchange with which suggested commands work when they are pasted.
 
 use markets::demo_account::ACCOUNT;
 use sdk::{Rest, encoded};

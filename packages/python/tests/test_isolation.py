@@ -1,4 +1,4 @@
-"""What one test leaves to the next, and what a failed test leaves to its author."""
+"""Tests that no state passes from one test to the next, and that a failed test leaves its evidence."""
 
 import os
 import re

@@ -1,4 +1,4 @@
-//! What a drill has tested, when and where. Every report has it, so that it can be filed.
+//! The subject, time and place of a drill. Every report has them, so that it can be filed.
 
 use anyhow::Result;
 use cli_support::escaped::escaped;

@@ -1,4 +1,4 @@
-//! What the operator is told about calendars: when a closed market opens, and what a calendar lacks.
+//! The operator's notices about calendars: when a closed market opens, and what a calendar lacks.
 
 use gateway_core::calendar::{next_opening, opening_text};
 use gateway_core::state::views::Views;

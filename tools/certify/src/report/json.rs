@@ -31,9 +31,9 @@ fn scenario(verdict: &Verdict) -> Value {
         json!({ "check": check, "verdict": outcome, "evidence": it.evidence, "entry": it.entry })
     });
     let kinds = verdict.kinds.iter().filter_map(|(kind, it)| {
-let it = it.as_ref()?;
-Some(json!({ "kind": kind, "verdict": it.outcome.as_str().to_lowercase(), "evidence": it.evidence }))
-});
+        let it = it.as_ref()?;
+        Some(json!({ "kind": kind, "verdict": it.outcome.as_str().to_lowercase(), "evidence": it.evidence }))
+    });
     json!({
         "name": verdict.scenario,
         "seed": verdict.seed,
