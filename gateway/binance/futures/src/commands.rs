@@ -212,14 +212,10 @@ pub(crate) fn place_algo(state: &OrderState, call: &Call<'_>) -> ActionsResult {
     one(shortest(plain, extended))
 }
 
-pub(crate) fn cancel_algo(state: &OrderState, call: &Call<'_>) -> ActionsResult {
+pub(crate) fn cancel_algo(_: &OrderState, call: &Call<'_>) -> ActionsResult {
     let (algo, client_algo_id) = read::identifiers(call.params, "algoId", "clientAlgoId")?;
-    // Until a contract exists, some nodes of a cluster may not know this command.
-    if state.market.contracts().next().is_none() {
-        return Err(ApiError::new(-2011, "Unknown order sent."));
-    }
-    let (envelope, account) = (call.envelope(), call.account()?);
-    one(CancelAlgoOrder { envelope, account, algo: AlgoId(algo), client_algo_id })
+    let account = call.account()?;
+    one(CancelAlgoOrder { envelope: call.envelope(), account, algo: AlgoId(algo), client_algo_id })
 }
 
 pub(crate) fn cancel_all_algos(state: &OrderState, call: &Call<'_>) -> ActionsResult {
@@ -246,7 +242,6 @@ pub(crate) fn set_margin_type(state: &OrderState, call: &Call<'_>) -> ActionsRes
 }
 
 pub(crate) fn set_position_mode(state: &OrderState, call: &Call<'_>) -> ActionsResult {
-    // In a cluster, a contract exists only after all nodes know the commands of futures.
     if state.market.contracts().next().is_none() {
         return Err(ApiError::new(-1020, "This exchange has no futures contract."));
     }
