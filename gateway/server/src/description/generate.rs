@@ -24,7 +24,7 @@ pub(super) fn socket_messages() -> String {
         if let Some(name) = operation.method.name() {
             lines.push(format!("{name}:"));
             lines.push(format!("  summary: {:?}", operation.summary));
-            lines.push(format!("  x-operation: {}", operation.id));
+            lines.push(format!("  x-operation: {}", operation.id()));
             lines.push(format!("  payload: {{ properties: {{ method: {{ const: {name} }} }} }}"));
         }
     }
@@ -61,7 +61,7 @@ fn operation_lines(
     endpoint: &Endpoint,
 ) -> Vec<String> {
     let mut lines = vec![
-        format!("operationId: {}", operation.id),
+        format!("operationId: {}", operation.id()),
         format!("tags: [{tag}]"),
         format!("summary: {:?}", operation.summary),
     ];

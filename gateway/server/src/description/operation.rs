@@ -10,8 +10,8 @@ pub(super) struct Group {
 
 pub(super) struct Operation {
     pub(super) method: Method,
-    /// The `operationId`. Code generators name their functions after it, so it never changes.
-    pub(super) id: &'static str,
+    /// `None` if it follows from the method's name.
+    id: Option<&'static str>,
     pub(super) summary: &'static str,
     pub(super) body: Body,
     pub(super) own_error: Option<OwnError>,
@@ -48,7 +48,23 @@ impl Operation {
         summary: &'static str,
         body: Body,
     ) -> Operation {
-        Operation { method, id, summary, body, own_error: None, is_deprecated: false }
+        Operation { id: Some(id), ..Operation::named(method, summary, body) }
+    }
+
+    /// For a method that has a name in the WebSocket API. `order.place` gets the id `orderPlace`.
+    pub(super) const fn named(method: Method, summary: &'static str, body: Body) -> Operation {
+        Operation { method, id: None, summary, body, own_error: None, is_deprecated: false }
+    }
+
+    /// The `operationId`. Code generators name their functions after it, so it never changes.
+    pub(super) fn id(&self) -> String {
+        let name = self.id.or(self.method.name()).expect("an operation has an id or a name");
+        let mut words = name.split('.');
+        let mut id = words.next().unwrap_or_default().to_owned();
+        for (initial, rest) in words.map(|word| word.split_at(1)) {
+            id.extend([&initial.to_uppercase(), rest]);
+        }
+        id
     }
 
     pub(super) const fn with_error(
