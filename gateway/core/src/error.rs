@@ -84,9 +84,7 @@ impl ApiError {
     pub fn fields(&self, json: &mut Json) {
         json.number_field("code", self.code);
         json.text_field("msg", &self.message);
-        if let Some(data) = &self.data {
-            json.raw_field("data", data);
-        }
+        json.optional_field("data", self.data.as_deref(), Json::raw_field);
     }
 
     /// An error with the reason's own text and a generic code, for cases that Binance has no error for.
@@ -286,9 +284,7 @@ pub fn rejection(json: &mut Json, rejection: &Rejection, accounts: &Accounts) {
     let name = accounts.account(rejection.account).map(|account| account.name.as_str());
     json.field_or_null("account", name, Json::text_field);
     json.text_field("method", rejection.method);
-    if rejection.is_futures {
-        json.flag_field("isFutures", true);
-    }
+    json.flag_if_set("isFutures", rejection.is_futures);
     json.object_field("asked", |json| {
         for (name, value) in &rejection.params {
             json.text_field(name, &SECRETS.hide(value));

@@ -511,6 +511,30 @@ impl Json {
         self.known(name, b"null,");
     }
 
+    /// Leaves the field out unless it is true.
+    #[inline]
+    pub fn flag_if_set(&mut self, name: &str, value: bool) {
+        self.optional_field(name, value.then_some(true), Json::flag_field);
+    }
+
+    #[inline]
+    pub fn texts_field(&mut self, name: &str, texts: impl IntoIterator<Item = impl AsRef<str>>) {
+        self.array_field(name, |json| texts.into_iter().for_each(|text| json.text(text.as_ref())));
+    }
+
+    /// Writes the field with `write`, or leaves it out if it has no value.
+    #[inline]
+    pub fn optional_field<T>(
+        &mut self,
+        name: &str,
+        value: Option<T>,
+        write: impl FnOnce(&mut Json, &str, T),
+    ) {
+        if let Some(value) = value {
+            write(self, name, value);
+        }
+    }
+
     /// Writes the field with `write`, or as `null` if it has no value.
     #[inline]
     pub fn field_or_null<T>(

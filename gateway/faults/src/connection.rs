@@ -9,6 +9,7 @@ use std::time::Duration;
 use accounts::Accounts;
 use binance_futures::streams::is_like_listen_key;
 use gateway_core::StopNotice;
+use gateway_core::json::Json;
 use gateway_core::wire::intercept::Forwarded;
 use gateway_core::wire::outbox::Close;
 use parking_lot::Mutex;
@@ -172,7 +173,8 @@ impl Connection {
                 "by",
                 if is_by_server || rule.is_some() { "exchange" } else { "client" },
             );
-            rule.iter().filter(|it| !it.is_empty()).for_each(|it| json.text_field("rule", it));
+            let rule = rule.as_deref().filter(|name| !name.is_empty());
+            json.optional_field("rule", rule, Json::text_field);
         });
     }
 
@@ -443,7 +445,7 @@ impl Connection {
             json.text_field("stream", stream);
             json.raw_field("body", &hide_value(payload, "\"listenKey\":\""));
             json.flag_field("delivered", is_delivered);
-            message.rule.iter().for_each(|it| json.text_field("rule", it));
+            json.optional_field("rule", message.rule.as_deref(), Json::text_field);
         });
     }
 

@@ -78,9 +78,9 @@ impl HitDetails<'_> {
                 ("clientOrderId", self.client_order_id.as_deref()),
             ];
             for (name, text) in texts {
-                text.into_iter().for_each(|text| json.text_field(name, text));
+                json.optional_field(name, text, Json::text_field);
             }
-            self.order_ids.first().into_iter().for_each(|id| json.number_field("orderId", *id));
+            json.optional_field("orderId", self.order_ids.first().copied(), Json::number_field);
             if self.order_ids.len() > 1 {
                 json.array_field("orderIds", |json| {
                     self.order_ids.iter().for_each(|id| json.number(*id))

@@ -380,8 +380,8 @@ impl Request {
         self.record_entry(is_delivered, silenced_by, |json| match outcome {
             Outcome::Real(real) if is_delivered => {
                 response_fields(json, real.status, &real.body);
-                real.retry_after.into_iter().for_each(|it| json.number_field("retryAfter", it));
-                real.weight.into_iter().for_each(|it| json.number_field("weight", it));
+                json.optional_field("retryAfter", real.retry_after, Json::number_field);
+                json.optional_field("weight", real.weight, Json::number_field);
             }
             Outcome::Real(real) => real_field(json, Some(real)),
             Outcome::Injected(injected, real) => {
@@ -397,10 +397,10 @@ impl Request {
 
     fn record_entry(&self, is_delivered: bool, rule: Option<&str>, fields: impl FnOnce(&mut Json)) {
         self.client.record("response", |json| {
-            self.entry.into_iter().for_each(|it| json.number_field("request", it));
+            json.optional_field("request", self.entry, Json::number_field);
             fields(json);
             json.flag_field("delivered", is_delivered);
-            rule.or(self.plan.rule()).into_iter().for_each(|it| json.text_field("rule", it));
+            json.optional_field("rule", rule.or(self.plan.rule()), Json::text_field);
         });
     }
 }

@@ -16,6 +16,7 @@ use binance_futures::FUTURES;
 use binance_spot::SPOT;
 use futures_util::FutureExt;
 use gateway_core::error::ApiError;
+use gateway_core::json::Json;
 use gateway_core::state::OrderState;
 use gateway_core::state::limits::PeerId;
 use gateway_core::state::stale::RequestFaults;
@@ -308,7 +309,7 @@ impl SocketInterceptor {
                 json.number_field("request", request);
                 response_fields(json, if text.starts_with("{\"code\":") { 400 } else { 200 }, text);
                 json.flag_field("delivered", silenced_by.is_none());
-                silenced_by.iter().for_each(|it| json.text_field("rule", it));
+                json.optional_field("rule", silenced_by.as_deref(), Json::text_field);
             });
         }
         if silenced_by.is_none() {

@@ -52,13 +52,10 @@ pub(crate) fn on_fallback(host: Option<&Host>, step: Option<&str>) -> Response {
     let Problems { errors, warnings } = &problems;
     let body = Json::of(TimeUnit::Millisecond, |json| {
         json.text_field("state", errors.first().map_or("starting", String::as_str));
-        if let Some(staleness) = host.and_then(Host::staleness) {
-            json.text_field("staleness", staleness.as_str());
-        }
-        json.array_field("problems", |json| {
-            let all = errors.iter().chain(warnings).map(String::as_str);
-            all.chain(step.filter(|_| errors.is_empty())).for_each(|problem| json.text(problem));
-        });
+        let staleness = host.and_then(Host::staleness);
+        json.optional_field("staleness", staleness.map(Staleness::as_str), Json::text_field);
+        let all = errors.iter().chain(warnings).map(String::as_str);
+        json.texts_field("problems", all.chain(step.filter(|_| errors.is_empty())));
     });
     json(StatusCode::SERVICE_UNAVAILABLE, body)
 }
@@ -87,13 +84,9 @@ pub(crate) fn handle(gateway: &Gateway, faults: Option<&Faults>) -> Response {
     let body = Json::of(TimeUnit::Millisecond, |json| {
         json.text_field("state", state);
         if !(errors.is_empty() && warnings.is_empty()) {
-            json.array_field("problems", |json| {
-                errors.iter().chain(warnings).for_each(|problem| json.text(problem));
-            });
+            json.texts_field("problems", errors.iter().chain(warnings));
         }
-        if let Some(staleness) = staleness {
-            json.text_field("staleness", staleness.as_str());
-        }
+        json.optional_field("staleness", staleness.map(Staleness::as_str), Json::text_field);
         // After the clock was set back, the gap to log time shrinks by 5 ms a second.
         if apart != 0 {
             json.number_field("clockApartMs", apart);

@@ -62,21 +62,15 @@ fn symbol(json: &mut Json, (instrument, contract): Listed<'_>) {
     json.number_field("baseAssetPrecision", 8);
     json.number_field("quotePrecision", 8);
     json.text_field("underlyingType", "COIN");
-    words(json, "underlyingSubType", &[]);
+    json.array_field("underlyingSubType", |_| {});
     json.number_field("settlePlan", 0);
     json.trimmed_field("triggerProtect", TRIGGER_PROTECT);
     json.trimmed_field("liquidationFee", terms.liquidation_fee);
     json.trimmed_field("marketTakeBound", terms.take_bound);
     json.array_field("filters", |json| filters(json, &definition.filters));
-    json.array_field("orderTypes", |json| {
-        let conditional = AlgoKind::ALL.iter().map(|kind| kind.as_str());
-        ["LIMIT", "MARKET"].into_iter().chain(conditional).for_each(|kind| json.text(kind));
-    });
-    words(json, "timeInForce", &["GTC", "IOC", "FOK", "GTX", "GTD"]);
-}
-
-fn words(json: &mut Json, name: &str, words: &[&str]) {
-    json.array_field(name, |json| words.iter().for_each(|word| json.text(word)));
+    let conditional = AlgoKind::ALL.iter().map(|kind| kind.as_str());
+    json.texts_field("orderTypes", ["LIMIT", "MARKET"].into_iter().chain(conditional));
+    json.texts_field("timeInForce", ["GTC", "IOC", "FOK", "GTX", "GTD"]);
 }
 
 pub(crate) fn delivery_date(instrument: &Instrument) -> Stamp {

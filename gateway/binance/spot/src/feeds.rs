@@ -169,10 +169,7 @@ fn status(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
     }
     Ok(Json::of(call.unit, |json| {
         json.text_field("log", view.log.as_str());
-        match &view.problem {
-            Some(problem) => json.text_field("problem", problem),
-            None => json.null_field("problem"),
-        }
+        json.field_or_null("problem", view.problem.as_deref(), Json::text_field);
         json.objects_field("sources", sources, |json, source| source_status(json, view, source));
     }))
 }

@@ -83,7 +83,7 @@ pub fn symbol(json: &mut Json, it: &InstrumentDefinition, shown: DisplayOptions)
     json.number_field("quoteAssetPrecision", it.quote_precision);
     json.number_field("baseCommissionPrecision", it.base_commission_precision);
     json.number_field("quoteCommissionPrecision", it.quote_commission_precision);
-    json.array_field("orderTypes", |json| texts(json, &OrderKind::names(it.order_kinds)));
+    json.texts_field("orderTypes", OrderKind::names(it.order_kinds));
     for capability in CAPABILITIES {
         json.flag_field(capability.json, it.flags & shown.flags & capability.bit != 0);
         if capability.bit == flag::PEGGED {
@@ -97,12 +97,13 @@ pub fn symbol(json: &mut Json, it: &InstrumentDefinition, shown: DisplayOptions)
     json.array_field("permissions", |_| {});
     json.array_field("permissionSets", |json| {
         if shown.permission_sets {
-            json.array(|json| texts(json, &permission_names(it.permissions)));
+            json.array(|json| {
+                permission_names(it.permissions).iter().for_each(|name| json.text(name))
+            });
         }
     });
     json.text_field("defaultSelfTradePreventionMode", it.default_stp_mode.as_str());
-    let modes = StpMode::names(it.allowed_stp_modes);
-    json.array_field("allowedSelfTradePreventionModes", |json| texts(json, &modes));
+    json.texts_field("allowedSelfTradePreventionModes", StpMode::names(it.allowed_stp_modes));
 }
 
 /// Writes the venue-wide filters that set a limit, as `exchangeFilters`.
@@ -118,12 +119,6 @@ pub fn exchange_filters(json: &mut Json, limits: &VenueLimits) {
             json.text_field("filterType", name);
             json.number_field(field, bound);
         });
-    }
-}
-
-fn texts(json: &mut Json, texts: &[&str]) {
-    for text in texts {
-        json.text(text);
     }
 }
 

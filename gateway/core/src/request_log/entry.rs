@@ -134,24 +134,16 @@ impl Entry {
         json.number_field("number", number);
         json.number_field("time", time);
         json.text_field("via", self.via.as_str());
-        if let Some(account) = &self.account {
-            json.text_field("account", account);
-        }
+        json.optional_field("account", self.account.as_deref(), Json::text_field);
         json.text_field("request", &self.request.shown());
         json.text_field("params", &self.params.shown());
         if self.status != 0 {
             json.number_field("status", self.status);
         }
-        if let Some(code) = self.code {
-            json.number_field("code", i64::from(code));
-        }
+        json.optional_field("code", self.code, Json::number_field);
         json.text_field("response", &self.response.shown());
-        if self.is_silent {
-            json.flag_field("isSilent", true);
-        }
-        if self.is_rejected {
-            json.flag_field("isRejected", true);
-        }
+        json.flag_if_set("isSilent", self.is_silent);
+        json.flag_if_set("isRejected", self.is_rejected);
     }
 }
 

@@ -249,9 +249,7 @@ impl Admin<'_> {
         let added = core.views.accounts.keys.get(&key).ok_or_else(ApiError::timeout)?;
         Ok(object(|json| {
             ListedKey::of(&core.views, &key, added).write(json, &core.views);
-            if let Some(secret) = &generated {
-                json.text_field("secret", secret);
-            }
+            json.optional_field("secret", generated.as_deref(), Json::text_field);
         }))
     }
 
@@ -383,10 +381,9 @@ fn bits(words: &[String], table: &[(&str, u8)]) -> Result<u8, ApiError> {
     })
 }
 
-fn write_words(json: &mut Json, name: &str, bits: u8, table: &[(&str, u8)]) {
-    json.array_field(name, |json| {
-        table.iter().filter(|(_, bit)| bits & bit != 0).for_each(|(name, _)| json.text(name));
-    });
+fn write_permissions(json: &mut Json, bits: u8, table: &[(&str, u8)]) {
+    let granted = table.iter().filter(|(_, bit)| bits & bit != 0);
+    json.texts_field("permissions", granted.map(|(name, _)| name));
 }
 
 /// A copy of what the API shows of an account.
@@ -429,11 +426,9 @@ impl ListedAccount {
         json.text_field("name", self.name.as_str());
         json.number_field("uid", self.id.0);
         json.number_field("tradeGroup", self.trade_group);
-        write_words(json, "permissions", self.permissions, &ACCOUNT_PERMISSIONS);
+        write_permissions(json, self.permissions, &ACCOUNT_PERMISSIONS);
         let may_sell_short = self.permissions & account_permission::SHORT_SALES != 0;
-        if may_sell_short {
-            json.flag_field("shortSales", true);
-        }
+        json.flag_if_set("shortSales", may_sell_short);
         json.number_field("openOrders", self.open_orders as u64);
         json.objects_field("balances", self.balances, |json, (asset, balance)| {
             let name = views.market.asset(asset).map_or("", |name| name.as_str());
@@ -472,18 +467,14 @@ impl ListedKey {
         let owner = views.accounts.account(self.account);
         json.text_field("account", owner.map_or("", |account| account.name.as_str()));
         json.text_field("kind", self.kind.as_str());
-        write_words(json, "permissions", self.permissions, &KEY_PERMISSIONS);
+        write_permissions(json, self.permissions, &KEY_PERMISSIONS);
         json.time_field("added", self.added);
         json.flag_field("isUsable", self.is_usable);
         let Some(senders) = self.fix_senders else { return };
-        json.array_field("fixSenders", |json| {
-            senders.comp_ids().iter().for_each(|id| json.text(id))
-        });
+        json.texts_field("fixSenders", senders.comp_ids());
         let addresses = senders.addresses();
         if !addresses.is_empty() {
-            json.array_field("fixAddresses", |json| {
-                addresses.iter().for_each(|text| json.text(text))
-            });
+            json.texts_field("fixAddresses", addresses);
         }
     }
 }

@@ -50,9 +50,7 @@ fn write(json: &mut Json, name: &str, checkpoint: &Checkpoint) {
     json.text_field("name", name);
     json.time_field("time", checkpoint.stamp);
     json.number_field("orders", checkpoint.open_count() as u64);
-    if let Some(outcome) = &checkpoint.last_revert {
-        json.raw_field("lastRevert", outcome);
-    }
+    json.optional_field("lastRevert", checkpoint.last_revert.as_deref(), Json::raw_field);
 }
 
 pub(super) fn no_such() -> ApiError {

@@ -145,7 +145,7 @@ fn write_state(state: &ClusterState, json: &mut Json) {
     json.number_field("node", state.node);
     json.number_field("pid", std::process::id());
     json.text_field("role", role);
-    number_or_null(json, "leader", state.leader.map(u64::from));
+    json.field_or_null("leader", state.leader, Json::number_field);
     json.number_field("term", state.term);
     json.flag_field("hasQuorum", state.leader.is_some());
     let pause = i64::try_from(state.last_pause.as_micros()).unwrap_or(i64::MAX);
@@ -160,10 +160,9 @@ fn write_state(state: &ClusterState, json: &mut Json) {
     json.text_field("encryption", state.encryption);
     let needs_operator = state.is_duplicate || state.split_from.is_some();
     let step = state.not_ready_reason().filter(|_| needs_operator);
-    if let Some(step) = step.or_else(|| state.leader.is_none().then(|| state.next_step())) {
-        json.text_field("nextStep", &step);
-    }
-    json.array_field("problems", |json| state.problems().for_each(|it| json.text(&it)));
+    let step = step.or_else(|| state.leader.is_none().then(|| state.next_step()));
+    json.optional_field("nextStep", step.as_deref(), Json::text_field);
+    json.texts_field("problems", state.problems());
     json.objects_field("members", &state.members, |json, member| {
         json.number_field("node", member.node);
         json.flag_field("isVoter", member.has_vote);
@@ -171,27 +170,19 @@ fn write_state(state: &ClusterState, json: &mut Json) {
         if member.is_linked && member.node != state.node {
             json.flag_field("isEncrypted", member.is_encrypted);
         }
-        number_or_null(json, "matched", member.matched);
-        if let Some(rejection) = member.rejection {
-            json.text_field("refusal", rejection);
-        }
+        json.field_or_null("matched", member.matched, Json::number_field);
+        json.optional_field("refusal", member.rejection, Json::text_field);
         if let Some(health) = &member.health {
             json.object_field("lastFrame", |json| {
                 json.number_field("term", health.log_end.0);
                 json.number_field("index", health.log_end.1);
             });
-            if let Some(fault) = health.disk_fault {
-                json.text_field("disk", fault);
-            }
-            if health.is_stopping {
-                json.flag_field("isStopping", true);
-            }
+            json.optional_field("disk", health.disk_fault, Json::text_field);
+            json.flag_if_set("isStopping", health.is_stopping);
             if health.missing_sources > 0 {
                 json.number_field("missingSources", health.missing_sources);
             }
-            if let Some(sequence) = health.halted_at {
-                json.number_field("haltedAt", sequence);
-            }
+            json.optional_field("haltedAt", health.halted_at, Json::number_field);
         }
         if let Some(report) = &member.report {
             json.raw_field("clockApartMs", &tenths(report.clock_apart_us));
@@ -212,11 +203,4 @@ fn tenths(micros: i64) -> String {
     let tenths = micros.unsigned_abs() / 100;
     let sign = if micros < 0 && tenths > 0 { "-" } else { "" };
     format!("{sign}{}.{}", tenths / 10, tenths % 10)
-}
-
-fn number_or_null(json: &mut Json, name: &str, value: Option<u64>) {
-    match value {
-        Some(value) => json.number_field(name, value),
-        None => json.null_field(name),
-    }
 }

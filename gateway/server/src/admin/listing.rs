@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use gateway_core::error::ApiError;
 use gateway_core::exchange_info::Adjustable;
 use gateway_core::exchange_info::shape::decimal_text;
+use gateway_core::json::Json;
 use gateway_core::state::Views;
 use marketdata::Instrument;
 use protocol::command::{COMMISSION_RATE_MAX, DefineInstrument, DelistInstrument, SetFees};
@@ -50,10 +51,7 @@ impl Admin<'_> {
                 json.text_field(value.as_str(), &text);
             }
             json.flag_field("delisted", instrument.is_delisted);
-            match instrument.delists_at {
-                Some(at) => json.time_field("delistTime", at),
-                None => json.null_field("delistTime"),
-            }
+            json.field_or_null("delistTime", instrument.delists_at, Json::time_field);
             write_contract(json, instrument);
         }))
     }
@@ -80,8 +78,8 @@ impl Admin<'_> {
         let (scope, name) = fee_scope(&self.core()?.views, &requested)?;
         self.ensure(SetFees { envelope: Envelope::INTERNAL, scope, name, maker, taker }).await?;
         Ok(object(|json| {
-            requested.symbol.iter().for_each(|symbol| json.text_field("symbol", symbol));
-            requested.account.iter().for_each(|account| json.text_field("account", account));
+            json.optional_field("symbol", requested.symbol.as_deref(), Json::text_field);
+            json.optional_field("account", requested.account.as_deref(), Json::text_field);
             json.text_field("maker", &decimal_text(maker.into()));
             json.text_field("taker", &decimal_text(taker.into()));
         }))

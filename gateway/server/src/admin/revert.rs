@@ -74,9 +74,9 @@ impl Admin<'_> {
             json.text_field("name", name);
             json.number_field("transfers", transfers as u64);
             json.number_field("orders", checkpoint.open_count() as u64);
-            json.array_field("refused", |json| rejected.iter().for_each(|it| json.text(it)));
+            json.texts_field("refused", &rejected);
             json.flag_field("complete", left.is_empty());
-            json.array_field("left", |json| left.iter().for_each(|it| json.text(it)));
+            json.texts_field("left", &left);
         });
         if let Some(kept) = self.gateway.views().checkpoints.get_mut(name) {
             kept.last_revert = Some(outcome.clone());

@@ -74,12 +74,9 @@ impl Entry {
 }
 
 fn write_limits(json: &mut Json, entry: &Entry, limits: &RiskLimits) {
-    let name = |json: &mut Json, name: &str, text: &str| match text {
-        "" => json.null_field(name),
-        text => json.text_field(name, text),
-    };
-    name(json, "account", entry.account.as_str());
-    name(json, "symbol", entry.symbol.as_str());
+    for (field, name) in [("account", entry.account.as_str()), ("symbol", entry.symbol.as_str())] {
+        json.field_or_null(field, Some(name).filter(|name| !name.is_empty()), Json::text_field);
+    }
     json.decimal_field("orderNotionalMax", limits.order_notional_max);
     json.number_field("openOrdersMax", limits.open_orders_max);
     json.decimal_field("dayQuantityMax", limits.day_quantity_max);
@@ -128,11 +125,9 @@ impl Admin<'_> {
         let core = self.core()?;
         Ok(object(|json| {
             json.flag_field("engaged", core.views.controls.is_venue_stopped);
-            json.array_field("accounts", |json| {
-                let stopped = core.views.controls.stopped.iter();
-                let names = stopped.filter_map(|id| core.views.accounts.account(*id));
-                names.for_each(|account| json.text(account.name.as_str()));
-            });
+            let stopped = core.views.controls.stopped.iter();
+            let accounts = stopped.filter_map(|id| core.views.accounts.account(*id));
+            json.texts_field("accounts", accounts.map(|account| account.name.as_str()));
         }))
     }
 

@@ -250,11 +250,8 @@ fn write_calendar(json: &mut Json, calendar: &TradingCalendar) {
     if closures.is_empty() {
         return;
     }
-    json.array_field("holidays", |json| {
-        for holiday in closures.iter().filter(|closure| closure.second == 0) {
-            json.text(&day_text(holiday.day.into()));
-        }
-    });
+    let holidays = closures.iter().filter(|closure| closure.second == 0);
+    json.texts_field("holidays", holidays.map(|holiday| day_text(holiday.day.into())));
     let early_closes = closures.iter().filter(|closure| closure.second != 0);
     json.objects_field("earlyCloses", early_closes, |json, close| {
         json.text_field("date", &day_text(close.day.into()));

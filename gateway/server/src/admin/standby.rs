@@ -61,21 +61,15 @@ pub(crate) fn write_site(state: &SiteState, json: &mut Json) {
     if let Takeover::Finished { address: Some(address) } = &state.takeover {
         json.text_field("successorAddress", address);
     }
-    if let Some(reason) = state.not_ready_reason() {
-        json.text_field("nextStep", reason);
-    }
-    json.array_field("differences", |json| {
-        state.differences.iter().for_each(|text| json.text(text))
-    });
-    json.array_field("problems", |json| state.problems().iter().for_each(|text| json.text(text)));
+    json.optional_field("nextStep", state.not_ready_reason(), Json::text_field);
+    json.texts_field("differences", &state.differences);
+    json.texts_field("problems", state.problems());
 }
 
 fn write_standby(json: &mut Json, standby: &StandbyState) {
     json.text_field("id", &format!("{:016x}", standby.id));
     json.text_field("state", standby.state.as_str());
-    if let Some(address) = &standby.address {
-        json.text_field("address", address);
-    }
+    json.optional_field("address", standby.address.as_deref(), Json::text_field);
     json.number_field("lagMs", standby.lag.as_millis() as u64);
     json.number_field("behindCommands", standby.behind_commands);
 }
@@ -85,10 +79,10 @@ pub(super) fn write_promotion(promotion: &Promotion, json: &mut Json) {
     json.number_field("lastCommand", promotion.last_command);
     json.time_field("completeUntil", Stamp(promotion.complete_until));
     json.number_field("idGap", promotion.id_gap);
-    if let Some(lag) = promotion.lag {
-        json.number_field("lagMs", lag.as_millis() as u64);
-    }
-    if let Some(is_fenced) = promotion.is_former_fenced {
-        json.flag_field("isFormerPrimaryFenced", is_fenced);
-    }
+    json.optional_field(
+        "lagMs",
+        promotion.lag.map(|lag| lag.as_millis() as u64),
+        Json::number_field,
+    );
+    json.optional_field("isFormerPrimaryFenced", promotion.is_former_fenced, Json::flag_field);
 }

@@ -55,9 +55,8 @@ impl Admin<'_> {
             orders.extend(self.explained_orders(account).await?);
         }
         Ok(object(|json| {
-            for (name, lines) in [("activity", &activity), ("orders", &orders)] {
-                json.array_field(name, |json| lines.iter().for_each(|line| json.text(line)));
-            }
+            json.texts_field("activity", &activity);
+            json.texts_field("orders", &orders);
         }))
     }
 

@@ -73,9 +73,8 @@ impl Admin<'_> {
             });
             json.number_field("connections", self.gateway.connections() as u64);
             json.number_field("pending", pending as u64);
-            if let Some(folder) = &self.gateway.options.demo_folder {
-                json.text_field("demoFolder", folder);
-            }
+            let demo_folder = self.gateway.options.demo_folder.as_deref();
+            json.optional_field("demoFolder", demo_folder, Json::text_field);
         }))
     }
 
@@ -87,15 +86,10 @@ impl Admin<'_> {
         Ok(objects(core.views.market.all_instruments(), |json, instrument| {
             json.text_field("symbol", instrument.definition.symbol.as_str());
             json.text_field("status", instrument.definition.status.as_str());
-            if !core.views.controls.calendar(instrument.id).used_entries().is_empty() {
-                json.flag_field("hasCalendar", true);
-            }
-            if instrument.is_stock() && instrument.contract.is_none() {
-                json.flag_field("isStock", true);
-            }
-            if instrument.is_delisted {
-                json.flag_field("isDelisted", true);
-            }
+            let calendar = core.views.controls.calendar(instrument.id);
+            json.flag_if_set("hasCalendar", !calendar.used_entries().is_empty());
+            json.flag_if_set("isStock", instrument.is_stock() && instrument.contract.is_none());
+            json.flag_if_set("isDelisted", instrument.is_delisted);
             if let Some(day) = &instrument.day {
                 write_trading_day(json, day);
             }

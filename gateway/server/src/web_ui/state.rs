@@ -222,21 +222,17 @@ impl Watch {
             let NotTrading { symbol, status, opens } = entry;
             json.text_field("symbol", symbol);
             json.text_field("status", status.as_str());
-            if let Some(opens) = opens {
-                json.text_field("opens", opens);
-            }
+            json.optional_field("opens", opens.as_deref(), Json::text_field);
         });
         write_engine_placement(json, self.engine.as_ref());
-        self.clock.iter().for_each(|clock| json.raw_field("clock", clock));
+        json.optional_field("clock", self.clock.as_deref(), Json::raw_field);
         if let Some(active) = self.active_faults {
             json.object_field("faults", |json| json.number_field("active", active));
         }
         let Some(cluster) = cluster else { return };
         json.number_field("node", cluster.node);
         json.number_field("term", cluster.term);
-        if options.kills_nodes {
-            json.flag_field("kills", true);
-        }
+        json.flag_if_set("kills", options.kills_nodes);
         json.objects_field("nodes", &cluster.members, |json, member| {
             self.write_node(json, member, cluster, &options.addresses);
         });
@@ -254,9 +250,8 @@ impl Watch {
         json.text_field("role", Role::of(member, cluster).as_str());
         let has = member.matched.or(member.report.as_ref().map(|it| it.last));
         let behind = has.map(|it| cluster.committed.0.saturating_sub(it));
-        if let Some(behind) = behind.filter(|_| member.node != cluster.node) {
-            json.number_field("behind", behind);
-        }
+        let behind = behind.filter(|_| member.node != cluster.node);
+        json.optional_field("behind", behind, Json::number_field);
         let index = (member.node as usize).checked_sub(1);
         if let Some(address) = index.and_then(|index| addresses.get(index)) {
             json.text_field("address", address);

@@ -93,10 +93,7 @@ pub(super) fn reference_price(views: &Views, call: &Call<'_>) -> Result<String, 
     let time = PriceClock::of(call).time(instrument);
     Ok(Json::of(call.unit, |json| {
         json.text_field("symbol", instrument.symbol());
-        match instrument.reference_price(time) {
-            Some(price) => json.decimal_field("referencePrice", price),
-            None => json.null_field("referencePrice"),
-        }
+        json.field_or_null("referencePrice", instrument.reference_price(time), Json::decimal_field);
         json.time_field("timestamp", time);
     }))
 }

@@ -115,7 +115,7 @@ fn delist_schedule(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
     }
     Ok(Json::objects(call.unit, &schedule, |json, (at, symbols)| {
         json.time_field("delistTime", *at);
-        json.array_field("symbols", |json| symbols.iter().for_each(|it| json.text(it)));
+        json.texts_field("symbols", symbols);
     }))
 }
 
