@@ -390,7 +390,7 @@ impl AlgoOrder {
             quantity: Quantity(row.integer("quantity")?),
             price: Price(row.integer("price")?),
             trigger_price: Price(row.integer("trigger_price")?),
-            callback_rate: u32::try_from(row.maybe_integer("callback_rate")?.unwrap_or(0)).ok()?,
+            callback_rate: row.or_zero("callback_rate")?,
             is_reduce_only: row.flag("is_reduce_only")?,
             closes_position: row.flag("closes_position")?,
             stp_mode: StpMode::ExpireMaker,
@@ -399,7 +399,7 @@ impl AlgoOrder {
         Some(AlgoOrder {
             request,
             status: AlgoStatus::parse(row.text("status")?)?,
-            order: OrderId(row.maybe_integer("order_id")?.unwrap_or(0)),
+            order: OrderId(row.or_zero("order_id")?),
             rejection: None,
             created: Stamp(row.integer("created")?),
             updated: Stamp(row.integer("updated")?),

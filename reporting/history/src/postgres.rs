@@ -26,7 +26,7 @@ use crate::database::{Database, Put};
 use crate::ddl::Dialect;
 use crate::error::Error;
 use crate::migrate;
-use crate::tables::{Kind, SCHEMA_VERSION, TABLES, Table};
+use crate::tables::{Kind, SCHEMA_VERSION, Table};
 use crate::value::{Row, Value};
 pub(crate) use address::Address;
 use failure::{Cause, check_response};
@@ -151,33 +151,14 @@ impl Postgres {
         Ok(version)
     }
 
-    /// Brings the tables to the version of this build.
-    fn migrate(&mut self) -> Result<(), Error> {
-        let (found, to) = (self.read_version()?, SCHEMA_VERSION);
-        let database = self.name.clone();
-        if found > to {
-            return Err(Error::NewerSchema { database, found: found.into(), known: to });
-        }
-        if found == to {
-            return Ok(());
-        }
-        let steps = migrate::statements(Dialect::Postgres, found);
+    /// Adds what the tables of `version` lack, in one transaction. An empty database has version 0.
+    fn upgrade_from(&self, version: u32) -> Result<(), Error> {
+        let steps = migrate::statements(Dialect::Postgres, version).join("; ");
         self.run(&format!(
-            "BEGIN; {}; {}; UPDATE progress SET schema_version = {to}; COMMIT",
-            steps.join("; "),
-            comment(to)
+            "BEGIN; {steps}; COMMENT ON TABLE progress IS '{COMMENT}{SCHEMA_VERSION}'; \
+             UPDATE progress SET schema_version = {SCHEMA_VERSION}; COMMIT"
         ))
     }
-
-    fn create(&self) -> Result<(), Error> {
-        let tables = TABLES.iter().flat_map(|table| Dialect::Postgres.create(table));
-        let tables: Vec<_> = tables.collect();
-        self.run(&format!("BEGIN; {}; {}; COMMIT", tables.join("; "), comment(SCHEMA_VERSION)))
-    }
-}
-
-fn comment(version: u32) -> String {
-    format!("COMMENT ON TABLE progress IS '{COMMENT}{version}'")
 }
 
 impl Database for Postgres {
@@ -186,9 +167,10 @@ impl Database for Postgres {
     }
 
     fn prepare(&mut self) -> Result<(), Error> {
-        match self.query_value("SELECT to_regclass('progress')")? {
-            None => self.create()?,
-            Some(_) => self.migrate()?,
+        let has_tables = self.query_value("SELECT to_regclass('progress')")?.is_some();
+        let version = if has_tables { self.read_version()? } else { 0 };
+        if migrate::is_needed(&self.name, version)? {
+            self.upgrade_from(version)?;
         }
         Ok(())
     }

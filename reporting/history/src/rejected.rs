@@ -115,7 +115,10 @@ fn subject(command: &Command, part: CommandPart, names: &Names) -> CommandDetail
         order: Some(order).filter(|id| *id != OrderId::NONE),
         ..CommandDetails::default()
     };
-    let (none, unnamed) = (OrderId::NONE, ClientOrderId::EMPTY);
+    let none = OrderId::NONE;
+    let unnamed = ClientOrderId::EMPTY;
+    let without_order = |account, instrument| of(account, instrument, none, unnamed);
+    let of_account = |account| without_order(account, InstrumentId::NONE);
     let of_order =
         |order: &OrderRequest| of(order.account, order.instrument, none, order.client_order_id);
     match command {
@@ -132,16 +135,12 @@ fn subject(command: &Command, part: CommandPart, names: &Names) -> CommandDetail
         }
         Command::AmendOrder(it) => of(it.account, it.instrument, it.order, it.client_order_id),
         Command::ModifyOrder(it) => of(it.account, it.instrument, it.order, it.client_order_id),
-        Command::UpdateFixSession(it) => of(it.update.account, InstrumentId::NONE, none, unnamed),
+        Command::UpdateFixSession(it) => of_account(it.update.account),
         Command::ReplaceOrder(it) => of(it.account, it.instrument, it.order, unnamed),
-        Command::CancelAllOrders(it) => of(it.account, it.instrument, none, unnamed),
-        Command::TimedFixLogon(logon) => {
-            of(logon.plain.update.account, InstrumentId::NONE, none, unnamed)
-        }
-        Command::CancelProtectedOrders(cancel) => {
-            of(cancel.account, InstrumentId::NONE, none, unnamed)
-        }
-        Command::MassCancel(it) => of(it.account, it.instrument, none, unnamed),
+        Command::CancelAllOrders(it) => without_order(it.account, it.instrument),
+        Command::TimedFixLogon(logon) => of_account(logon.plain.update.account),
+        Command::CancelProtectedOrders(cancel) => of_account(cancel.account),
+        Command::MassCancel(it) => without_order(it.account, it.instrument),
         Command::NewOrderList(it) => of(it.account, it.instrument, none, it.list_client_order_id),
         Command::CancelOrderList(it) => {
             of(it.account, it.instrument, none, it.list_client_order_id)
@@ -155,30 +154,20 @@ fn subject(command: &Command, part: CommandPart, names: &Names) -> CommandDetail
             of(it.account, it.instrument, none, it.client_algo_id)
         }
         Command::CancelAlgoOrder(it) => of(it.account, InstrumentId::NONE, none, it.client_algo_id),
-        other => match futures_subject(other) {
-            Some((account, instrument)) => of(account, instrument, none, unnamed),
-            None => named(other),
-        },
+        Command::SetContractPrices(it) => without_order(AccountId::NONE, it.instrument),
+        Command::SettleFunding(it) => without_order(AccountId::NONE, it.instrument),
+        Command::SetLeverage(it) => without_order(it.account, it.instrument),
+        Command::SetMarginType(it) => without_order(it.account, it.instrument),
+        Command::SetPositionMode(it) => of_account(it.account),
+        Command::MoveMargin(it) => without_order(it.account, it.instrument),
+        Command::MoveFunds(it) => of_account(it.account),
+        Command::CancelAllAlgoOrders(it) => without_order(it.account, it.instrument),
+        Command::SetCountdown(it) => without_order(it.account, it.instrument),
+        Command::SetPosition(it) => without_order(it.account, it.instrument),
+        Command::DeleveragePosition(it) => without_order(it.account, it.instrument),
+        Command::RestorePosition(it) => without_order(it.account, it.instrument),
+        other => named(other),
     }
-}
-
-/// The account and the contract of the futures commands that name no order.
-fn futures_subject(command: &Command) -> Option<(AccountId, InstrumentId)> {
-    Some(match command {
-        Command::SetContractPrices(it) => (AccountId::NONE, it.instrument),
-        Command::SettleFunding(it) => (AccountId::NONE, it.instrument),
-        Command::SetLeverage(it) => (it.account, it.instrument),
-        Command::SetMarginType(it) => (it.account, it.instrument),
-        Command::SetPositionMode(it) => (it.account, InstrumentId::NONE),
-        Command::MoveMargin(it) => (it.account, it.instrument),
-        Command::MoveFunds(it) => (it.account, InstrumentId::NONE),
-        Command::CancelAllAlgoOrders(it) => (it.account, it.instrument),
-        Command::SetCountdown(it) => (it.account, it.instrument),
-        Command::SetPosition(it) => (it.account, it.instrument),
-        Command::DeleveragePosition(it) => (it.account, it.instrument),
-        Command::RestorePosition(it) => (it.account, it.instrument),
-        _ => return None,
-    })
 }
 
 /// Admin commands have names where the others have ids.

@@ -206,12 +206,8 @@ fn load_names(buffer: &mut TableBuffer, database: &mut dyn Database) -> Result<(
         }
         let created = Stamp(row.integer("created")?);
         let updated = Stamp(row.integer("updated")?);
-        let event = AccountDefined {
-            account,
-            name,
-            trade_group: u32::try_from(row.maybe_integer("trade_group")?.unwrap_or(0)).ok()?,
-            permissions,
-        };
+        let event =
+            AccountDefined { account, name, trade_group: row.or_zero("trade_group")?, permissions };
         buffer.names.put_account(account, name);
         buffer.accounts.load(account, (event, created, updated));
         Some(())
@@ -276,14 +272,9 @@ fn load_running(
 
 /// Reads an order as [`rows::order`] has written it. Of its last prevented match only the id is known.
 pub(crate) fn order(row: Row<'_>, ids: &Ids) -> Option<Order> {
-    let side = Side::parse(row.text("side")?)?;
-    let close_reason = row.maybe_text("close_reason")?.map(CloseReason::parse);
-    let rejection = row.maybe_text("refusal")?.map(rows::parse_reason);
     let details = OrderDetails {
-        expire_date: row.maybe_text("expire_date")?.map_or(Some(0), parse_day)?.try_into().ok()?,
-        short_sale: row
-            .maybe_text("short_sale")?
-            .map_or(Some(ShortSale::None), ShortSale::parse)?,
+        expire_date: row.maybe_parsed("expire_date", parse_day)?.unwrap_or(0).try_into().ok()?,
+        short_sale: row.maybe_parsed("short_sale", ShortSale::parse)?.unwrap_or(ShortSale::None),
         customer_account: CustomerAccount::new(row.maybe_text("customer_account")?.unwrap_or(""))
             .ok()?,
     };
@@ -294,7 +285,7 @@ pub(crate) fn order(row: Row<'_>, ids: &Ids) -> Option<Order> {
         account: ids.account(row.text("account")?)?,
         instrument: ids.instrument(row.text("symbol")?)?,
         client_order_id: row.inline("client_order_id")?,
-        side,
+        side: Side::parse(row.text("side")?)?,
         kind: OrderKind::parse(row.text("type")?)?,
         time_in_force: TimeInForce::parse(row.text("time_in_force")?)?,
         stp_mode: StpMode::parse(row.text("self_trade_prevention")?)?,
@@ -310,23 +301,22 @@ pub(crate) fn order(row: Row<'_>, ids: &Ids) -> Option<Order> {
             .maybe_integer("prevented_match_id")?
             .map(|it| Box::new(known_by(PreventedMatchId(it)))),
         strategy_id: row.maybe_signed("strategy_id")?.unwrap_or(0),
-        strategy_type: u32::try_from(row.maybe_integer("strategy_type")?.unwrap_or(0)).ok()?,
+        strategy_type: row.or_zero("strategy_type")?,
         created: Stamp(row.integer("created")?),
         updated: Stamp(row.integer("updated")?),
         working: row.maybe_integer("working_since")?.map(Stamp),
-        close_reason: unless_unknown(close_reason)?,
+        close_reason: row.maybe_parsed("close_reason", CloseReason::parse)?,
         terms: OrderTerms {
             iceberg: Quantity(row.integer("iceberg_quantity")?),
-            trailing_delta: u32::try_from(row.maybe_integer("trailing_delta")?.unwrap_or(0))
-                .ok()?,
-            peg: row.maybe_text("peg")?.map_or(Some(PegPrice::None), PegPrice::parse)?,
-            peg_level: u8::try_from(row.maybe_integer("peg_level")?.unwrap_or(0)).ok()?,
+            trailing_delta: row.or_zero("trailing_delta")?,
+            peg: row.maybe_parsed("peg", PegPrice::parse)?.unwrap_or(PegPrice::None),
+            peg_level: row.or_zero("peg_level")?,
         },
         pegged_price: Price(row.integer("pegged_price")?),
         trailing: row.maybe_integer("trailing_since")?.map(Stamp),
-        list: OrderListId(row.maybe_integer("order_list_id")?.unwrap_or(0)),
-        refusal: unless_unknown(rejection)?,
-        contract: unless_unknown(row.maybe_text("position_side")?.map(|side| contract(side, row)))?,
+        list: OrderListId(row.or_zero("order_list_id")?),
+        refusal: row.maybe_parsed("refusal", rows::parse_reason)?,
+        contract: row.maybe_parsed("position_side", |side| contract(side, row))?,
     })
 }
 
@@ -336,17 +326,8 @@ fn contract(position_side: &str, row: Row<'_>) -> Option<ContractTerms> {
         position_side: PositionSide::parse(position_side)?,
         is_reduce_only: row.flag("is_reduce_only")?,
         source: OrderSource::parse(row.text("source")?)?,
-        algo: AlgoId(row.maybe_integer("algo_id")?.unwrap_or(0)),
+        algo: AlgoId(row.or_zero("algo_id")?),
     })
-}
-
-/// A value may be absent, but one that is present must be known to this build.
-fn unless_unknown<T>(word: Option<Option<T>>) -> Option<Option<T>> {
-    match word {
-        Some(None) => None,
-        Some(known) => Some(known),
-        None => Some(None),
-    }
 }
 
 fn known_by(prevented_match: PreventedMatchId) -> MatchPrevented {
@@ -370,11 +351,8 @@ fn known_by(prevented_match: PreventedMatchId) -> MatchPrevented {
 }
 
 pub(crate) fn list(row: Row<'_>, ids: &Ids) -> Option<List> {
-    let orders = [
-        row.integer("order_id_1")?,
-        row.integer("order_id_2")?,
-        row.maybe_integer("order_id_3")?.unwrap_or(0),
-    ];
+    let orders =
+        [row.integer("order_id_1")?, row.integer("order_id_2")?, row.or_zero("order_id_3")?];
     let orders = orders.map(OrderId);
     let event = OrderListAccepted {
         list: OrderListId(row.integer("order_list_id")?),

@@ -99,19 +99,6 @@ impl Sqlite {
         Ok(self.version)
     }
 
-    /// Brings the tables to the version of this build.
-    fn migrate(&mut self) -> Result<(), Error> {
-        let (found, known) = (self.read_version()?, SCHEMA_VERSION);
-        let database = self.name.clone();
-        if found > known {
-            return Err(Error::NewerSchema { database, found: found.into(), known });
-        }
-        if found == known {
-            return Ok(());
-        }
-        self.upgrade_from(found).map_err(|error| self.failure(&error))
-    }
-
     /// Adds what the tables of `version` lack, in one transaction. A new file has version 0.
     fn upgrade_from(&mut self, version: u32) -> Result<(), Cause> {
         let behavior = TransactionBehavior::Immediate;
@@ -198,7 +185,10 @@ impl Database for Sqlite {
             let cause = "it is a database of another program: report into a file of its own".into();
             return Err(Error::Rejected { database: self.name.clone(), cause });
         }
-        self.migrate()?;
+        let version = self.read_version()?;
+        if migrate::is_needed(&self.name, version)? {
+            self.upgrade_from(version).map_err(|error| self.failure(&error))?;
+        }
         // A statement's journal is small, except in a migration. In a file, `paced_writes` would send it to the disk.
         let in_memory = self.connection.pragma_update(None, "temp_store", "memory");
         in_memory.map_err(|error| self.failure(&error))

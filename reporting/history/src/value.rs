@@ -149,6 +149,20 @@ impl<'a> Row<'a> {
         self.maybe_integer(column)?
     }
 
+    /// Reads a number for which NULL stands for 0.
+    pub(crate) fn or_zero<T: TryFrom<u64>>(self, column: &str) -> Option<T> {
+        self.maybe_integer(column)?.unwrap_or(0).try_into().ok()
+    }
+
+    /// Reads a text that may be NULL. One that is present must be known to `parse`.
+    pub(crate) fn maybe_parsed<T>(
+        self,
+        column: &str,
+        parse: impl FnOnce(&'a str) -> Option<T>,
+    ) -> Option<Option<T>> {
+        self.maybe_text(column)?.map_or(Some(None), |text| parse(text).map(Some))
+    }
+
     pub(crate) fn small(self, column: &str) -> Option<u32> {
         u32::try_from(self.integer(column)?).ok()
     }

@@ -410,7 +410,7 @@ fn fill(row: Row<'_>, ids: &Ids) -> Option<Fill> {
         trade: TradeId(row.integer("trade_id")?),
         is_maker: row.flag("is_maker")?,
         order: OrderId(row.integer("order_id")?),
-        list: OrderListId(row.maybe_integer("order_list_id")?.unwrap_or(0)),
+        list: OrderListId(row.or_zero("order_list_id")?),
         side: Side::parse(row.text("side")?)?,
         price: Price(row.integer("price")?),
         quantity: Quantity(row.integer("quantity")?),

@@ -299,7 +299,7 @@ impl Day<'_> {
         &mut self,
         symbols: &[Symbol],
     ) -> Result<BTreeMap<(InstrumentId, u64), Vec<Fill>>, Error> {
-        let (of_day, assets) = (self.of_day.clone(), self.assets.clone());
+        let of_day = &self.of_day;
         let takers = format!(
             "order_id IN (SELECT order_id FROM executions WHERE {of_day} AND NOT is_maker)"
         );
@@ -314,7 +314,7 @@ impl Day<'_> {
             ))
         })?);
         let ids = BTreeMap::from_iter(symbols.iter().map(|it| (it.name.as_str(), it.id)));
-        let rows = self.database.rows(&EXECUTIONS, &of_day, |row| {
+        let rows = self.database.rows(&EXECUTIONS, of_day, |row| {
             let trade = row.integer("trade_id")?;
             let order = OrderId(row.integer("order_id")?);
             let expected = stops.get(&order).copied().flatten();
@@ -327,7 +327,7 @@ impl Day<'_> {
                 price: Price(row.integer("price")?),
                 quantity: Quantity(row.integer("quantity")?),
                 commission: row.amount("commission")?,
-                commission_asset: *assets.get(row.text("commission_asset")?)?,
+                commission_asset: *self.assets.get(row.text("commission_asset")?)?,
                 expected,
                 wait: None,
             };
@@ -355,9 +355,8 @@ impl Day<'_> {
     fn transfers(&mut self) -> Result<VecDeque<Transfer>, Error> {
         let causes =
             "cause IN ('opening', 'deposit', 'withdrawal', 'prevented match', 'wallet transfer')";
-        let (only, assets) =
-            (format!("{} AND {causes} ORDER BY sequence, line", self.of_day), self.assets.clone());
-        Ok(self.database.rows(&LEDGER, &only, |row| Transfer::read(row, &assets))?.into())
+        let only = format!("{} AND {causes} ORDER BY sequence, line", self.of_day);
+        Ok(self.database.rows(&LEDGER, &only, |row| Transfer::read(row, &self.assets))?.into())
     }
 
     /// Subtracts the debts from the opening balances. Returns the assets that the account has ever owed.
@@ -427,8 +426,9 @@ impl Day<'_> {
             });
         }
         let only = format!("{} AND cause = 'SET'", self.of_day);
-        let assets = self.assets.clone();
-        for debt in self.database.rows(&LOAN_CHANGES, &only, |row| Transfer::read(row, &assets))? {
+        for debt in
+            self.database.rows(&LOAN_CHANGES, &only, |row| Transfer::read(row, &self.assets))?
+        {
             transfers.push_back(Transfer { amount: -debt.amount, ..debt });
         }
         transfers.make_contiguous().sort_by_key(|transfer| transfer.sequence);
