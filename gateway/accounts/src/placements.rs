@@ -1,4 +1,4 @@
-//! Who has placed each of the newest orders. That tells an order that was evicted from one that an account never had,
+//! The owner of each of the newest orders. That tells an order that was evicted from one that an account never had,
 //! because all accounts and instruments share one sequence of order ids.
 
 use history_files::{Row, RowList};

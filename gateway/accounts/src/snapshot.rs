@@ -433,7 +433,7 @@ impl Accounts {
             AlgoOrderState::KIND => {
                 let AlgoOrderState { row } = view.decode()?;
                 let futures = self.futures_mut(row.request.account);
-                futures.is_some_and(|it| it.algos.insert(row, kept))
+                futures.is_some_and(|futures| futures.algos.insert(row, kept))
             }
             IncomeState::KIND => {
                 let state: IncomeState = view.decode()?;

@@ -1,4 +1,4 @@
-//! What an OrderCancelReplaceRequest says about its order, besides the price and the quantity.
+//! The fields of an OrderCancelReplaceRequest that describe its order, besides the price and the quantity.
 
 use accounts::Order;
 use protocol::command::{ModifyOrder, ModifyOrderWithDetails, OrderDetails};

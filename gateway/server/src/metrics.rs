@@ -462,10 +462,11 @@ fn feeds(metrics: &mut MetricSet, views: &Views) {
     };
     let fresh = channels().map(|(labels, it)| (labels, it.state == FeedState::Synced));
     metrics.each("feed_fresh", fresh);
-    let received = || channels().filter(|it| it.1.receive_ns > 0);
-    let lags = received().map(|(labels, it)| (labels, fixed(it.lag_ns, 9)));
+    let received = || channels().filter(|(_, channel)| channel.receive_ns > 0);
+    let lags = received().map(|(labels, channel)| (labels, fixed(channel.lag_ns, 9)));
     metrics.each("feed_lag_seconds", lags);
-    let delays = received().map(|(labels, it)| (labels, fixed(it.delay_ns.cast_signed(), 9)));
+    let delays =
+        received().map(|(labels, channel)| (labels, fixed(channel.delay_ns.cast_signed(), 9)));
     metrics.each("feed_delay_seconds", delays);
     let imbalances = sources().flat_map(|source| {
         let signals = venues.current(source).signals(&ObiDepths::default());

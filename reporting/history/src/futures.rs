@@ -221,27 +221,27 @@ impl FuturesRows {
             put(&[names.symbol(id).into(), name.into(), names.asset(*wallet).into()])
         })?;
         let positions = self.positions.changed();
-        batch.write(&POSITIONS, positions, |((account, id, side), (it, updated)), put| {
+        batch.write(&POSITIONS, positions, |((account, id, side), (position, updated)), put| {
             put(&[
                 names.account(account).into(),
                 names.symbol(id).into(),
                 side.as_str().into(),
-                it.quantity.into(),
-                it.cost.into(),
-                it.entry_price().into(),
-                it.wallet.into(),
-                it.realised_total.into(),
+                position.quantity.into(),
+                position.cost.into(),
+                position.entry_price().into(),
+                position.wallet.into(),
+                position.realised_total.into(),
                 (*updated).into(),
             ])
         })?;
-        batch.write(&MARK_PRICES, self.marks.changed(), |((id, opened), it), put| {
+        batch.write(&MARK_PRICES, self.marks.changed(), |((id, opened), set), put| {
             let symbol = names.symbol(id).into();
-            let rate = Value::Amount(it.funding_rate.into());
-            put(&[symbol, opened.into(), it.mark.into(), it.index.into(), rate, it.time.into()])
+            let rate = Value::Amount(set.funding_rate.into());
+            put(&[symbol, opened.into(), set.mark.into(), set.index.into(), rate, set.time.into()])
         })?;
-        batch.write(&MARK_CHANGES, &self.mark_changes, |&(it, sequence, number), put| {
-            let symbol = names.symbol(it.instrument).into();
-            put(&[symbol, sequence.0.into(), number.into(), it.mark.into(), it.time.into()])
+        batch.write(&MARK_CHANGES, &self.mark_changes, |&(set, sequence, number), put| {
+            let symbol = names.symbol(set.instrument).into();
+            put(&[symbol, sequence.0.into(), number.into(), set.mark.into(), set.time.into()])
         })?;
         batch.write(&ALGO_ORDERS, self.algos.changed(), |(id, algo), put| {
             put(&algo.row(id, names, algo.rejection.map(reason_name).as_deref()))
@@ -249,7 +249,7 @@ impl FuturesRows {
         batch.write(&POSITION_CHANGES, &self.changes, |change, put| put(&change.row(names)))?;
         let funding = self.changes.iter().filter_map(|change| change.funding_row(names));
         batch.write(&FUNDING, funding, |row, put| put(&row))?;
-        batch.write(&LIQUIDATIONS, &self.liquidations, |it, put| put(&it.row(names)))
+        batch.write(&LIQUIDATIONS, &self.liquidations, |row, put| put(&row.row(names)))
     }
 
     pub(crate) fn mark_written(&mut self) {

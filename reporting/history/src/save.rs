@@ -92,7 +92,7 @@ fn write_changed(buffer: &mut TableBuffer, batch: &mut BatchWriter<'_>) -> Resul
     batch.write(&ASSETS, buffer.assets.changed(), |(id, ()), put| {
         put(&[names.asset(id).into(), id.0.into()])
     })?;
-    batch.write(&INSTRUMENTS, buffer.instruments.changed(), |(id, it), put| put(&it.row(id)))?;
+    batch.write(&INSTRUMENTS, buffer.instruments.changed(), |(id, row), put| put(&row.row(id)))?;
     batch.write(&ACCOUNTS, buffer.accounts.changed(), |(_, (event, created, updated)), put| {
         put(&rows::account(event, *created, *updated))
     })?;
@@ -128,15 +128,18 @@ fn write_new(buffer: &mut TableBuffer, batch: &mut BatchWriter<'_>) -> Result<()
     buffer.executions.sort_by_cached_key(|fill| (fill.event.account, fill.event.instrument));
     buffer.ledger.sort_by_cached_key(|entry| (entry.account, entry.asset));
     let TableBuffer { names, transfers, rejections, prevented, amendments, .. } = &*buffer;
-    batch.write(&TRADES, &buffer.trades, |(it, at), put| put(&rows::trade(it, *at, names)))?;
+    batch
+        .write(&TRADES, &buffer.trades, |(trade, at), put| put(&rows::trade(trade, *at, names)))?;
     batch.write(&EXECUTIONS, &buffer.executions, |fill, put| put(&fill.row(names)))?;
     batch.write(&LEDGER, &buffer.ledger, |entry, put| put(&entry.row(names)))?;
-    batch.write(&TRANSFERS, transfers, |(it, at), put| put(&rows::transfer(it, *at, names)))?;
-    batch.write(&REJECTIONS, rejections, |it, put| put(&it.row(&reason_name(it.reason))))?;
-    batch.write(&PREVENTED_MATCHES, prevented, |(it, at), put| {
-        put(&rows::prevented(it, *at, names))
+    batch
+        .write(&TRANSFERS, transfers, |(event, at), put| put(&rows::transfer(event, *at, names)))?;
+    batch.write(&REJECTIONS, rejections, |row, put| put(&row.row(&reason_name(row.reason))))?;
+    batch.write(&PREVENTED_MATCHES, prevented, |(event, at), put| {
+        put(&rows::prevented(event, *at, names))
     })?;
-    batch.write(&AMENDMENTS, amendments, |(it, at), put| put(&rows::amendment(it, *at, names)))
+    batch
+        .write(&AMENDMENTS, amendments, |(event, at), put| put(&rows::amendment(event, *at, names)))
 }
 
 /// Loads the state that the events after `progress` build on.

@@ -1,4 +1,4 @@
-//! What the files of `--report` share: the frame and the styles of a page, its charts, and the writer of JUnit XML.
+//! The shared parts of `--report` files: the frame and the styles of a page, its charts, and the writer of JUnit XML.
 
 pub mod chart;
 pub mod junit;

@@ -205,7 +205,7 @@ impl Credentials<'_> {
             permitted(permissions.ok_or_else(ApiError::key)?, security)?;
             return Ok((session, deadline));
         }
-        let signature = self.signature.filter(|it| !it.is_empty());
+        let signature = self.signature.filter(|text| !text.is_empty());
         signature.ok_or_else(|| ApiError::mandatory("signature"))?;
         let key = ApiKey::new(self.key.unwrap_or("")).map_err(|_| ApiError::key_format())?;
         let known = core.state.accounts.keys.get(&key);

@@ -332,7 +332,8 @@ impl RestRequest<'_> {
         let Some(action) = method.and_then(query::listen_key_action) else {
             return self.reject_early(not_supported());
         };
-        let ((charged, used), (sender, receiver)) = (self.charge_minimum(), oneshot::channel());
+        let (charged, used) = self.charge_minimum();
+        let (sender, receiver) = oneshot::channel();
         let submitted =
             charged.and_then(|_| Params::of_rest(self.query, body)).and_then(|params| {
                 let request =

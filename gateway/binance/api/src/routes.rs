@@ -83,8 +83,9 @@ fn stream_path(uri: &Uri) -> &str {
 }
 
 fn wants_sbe_streams(uri: &Uri, headers: &HeaderMap) -> bool {
-    let host = headers.get(HOST).and_then(|it| it.as_bytes().get(..SBE_HOST.len()));
-    uri.path().starts_with(SBE_PATH) || host.is_some_and(|it| it.eq_ignore_ascii_case(SBE_HOST))
+    let prefix = headers.get(HOST).and_then(|host| host.as_bytes().get(..SBE_HOST.len()));
+    uri.path().starts_with(SBE_PATH)
+        || prefix.is_some_and(|prefix| prefix.eq_ignore_ascii_case(SBE_HOST))
 }
 
 /// Checks that a connection for SBE streams names an Ed25519 key. The key needs no permission.

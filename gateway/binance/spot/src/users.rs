@@ -156,7 +156,7 @@ impl Users {
     ) -> Result<(), ApiError> {
         let connection = listener.connection;
         let mut of_account = self.listeners.get(&account).into_iter().flatten();
-        if of_account.any(|it| it.connection == connection) {
+        if of_account.any(|listener| listener.connection == connection) {
             let text = "User Data Stream subscription already active.";
             return Err(ApiError::new(-2035, text));
         }

@@ -1,4 +1,4 @@
-//! Which instruments' prices clients have recently asked for. Generated markets move each second only while they are
+//! The instruments whose prices clients have recently read. Generated markets move each second only while they are
 //! read.
 
 use std::collections::HashMap;

@@ -1,4 +1,4 @@
-//! Whether this node is current. Readiness, queries, streams and `backup` all take the answer from here.
+//! The check that this node is current, which readiness, queries, streams and `backup` all use.
 
 use status::{Lag, SiteRole};
 

@@ -81,7 +81,8 @@ impl TcpTransport {
     /// Returns the number of written bytes that the client has yet to read.
     pub(super) fn unread_output(&self) -> usize {
         let Some(stream) = &self.stream else { return 0 };
-        let (Ok(local), Ok(peer)) = (stream.local_addr(), stream.peer_addr()) else { return 0 };
+        let Ok(local) = stream.local_addr() else { return 0 };
+        let Ok(peer) = stream.peer_addr() else { return 0 };
         platform::process::tcp::unread_output(stream.as_fd(), local, peer)
     }
 

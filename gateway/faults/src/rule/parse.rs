@@ -171,8 +171,8 @@ fn action(name: &str, on: &[Target], api: Api, fields: &mut Fields) -> Result<Ac
 
 fn signed_milliseconds(text: &str) -> Option<i64> {
     let sign = if text.starts_with('-') { -1 } else { 1 };
-    let size =
-        duration::parse(text.strip_prefix(['-', '+']).unwrap_or(text)).filter(|it| *it <= DAY)?;
+    let size = duration::parse(text.strip_prefix(['-', '+']).unwrap_or(text))
+        .filter(|time| *time <= DAY)?;
     i64::try_from(size.as_millis()).ok().filter(|it| *it > 0).map(|it| sign * it)
 }
 
@@ -253,7 +253,7 @@ fn cut(fields: &mut Fields) -> Result<Cut, String> {
 fn delay(fields: &mut Fields, name: &str) -> Result<Option<Delay>, String> {
     let allowed =
         "\"30ms\", \"10ms..80ms\", or an object with `median` and a larger `p99`, up to 600s";
-    let time = |text: &str| duration::parse(text).filter(|it| *it <= DELAY_MAX);
+    let time = |text: &str| duration::parse(text).filter(|time| *time <= DELAY_MAX);
     fields.read(name, allowed, |value| {
         if let Some(text) = value.as_str() {
             let (least, most) = text.split_once("..").unwrap_or((text, text));

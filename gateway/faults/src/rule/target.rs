@@ -89,7 +89,7 @@ impl Target {
         }
         if let Some(kind) = text.strip_prefix("user:") {
             let known = [&EXECUTIONS[..], &USER_EVENTS, &FUTURES_EVENTS].concat();
-            return match known.iter().find(|it| it.eq_ignore_ascii_case(kind)) {
+            return match known.iter().find(|name| name.eq_ignore_ascii_case(kind)) {
                 Some(kind) => Ok(Target::User(Some((*kind).to_owned()))),
                 None => Err(format!(
                     "`on`: user data has no events {kind:?}; use one of {}",

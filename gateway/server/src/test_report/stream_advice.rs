@@ -1,4 +1,4 @@
-//! What a test must do to make a silent stream send.
+//! Advice for a test whose bot waits for a silent stream.
 
 use binance_futures::streams::Category;
 use binance_streams::name::{MarketTopic, Name, Stream, Topic, VenueTopic};

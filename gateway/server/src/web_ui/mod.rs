@@ -123,10 +123,10 @@ fn policy(own: &str, others: &[String]) -> String {
 impl files::File {
     /// Returns the file, or 304 if the client has it cached.
     pub(crate) fn handle(&self, headers: &HeaderMap) -> Response {
-        match is_cached(headers, &self.tag) {
-            true => StatusCode::NOT_MODIFIED.into_response(),
-            false => self.response(takes_gzip(headers)),
+        if is_cached(headers, &self.tag) {
+            return StatusCode::NOT_MODIFIED.into_response();
         }
+        self.response(takes_gzip(headers))
     }
 
     fn response(&self, takes_gzip: bool) -> Response {

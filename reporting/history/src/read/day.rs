@@ -370,8 +370,12 @@ impl DailyReport {
             }
             let (quantity, paid) = (money(side.quantity, base), money(side.quote, quote));
             writeln!(out, "  {word}  {quantity} for {paid}")?;
-            let (best, worst) = (exact(side.best), exact(side.worst));
-            writeln!(out, "          best at {best}, worst at {worst}")?;
+            writeln!(
+                out,
+                "          best at {}, worst at {}",
+                exact(side.best),
+                exact(side.worst)
+            )?;
             for (fee, asset) in [
                 (side.commission, received),
                 (side.commission_quote, quote),

@@ -1,4 +1,4 @@
-//! What the definition of a table consists of.
+//! The types that define a table: its columns, key and indexes.
 
 /// The type of a column, which decides how each database stores and shows it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

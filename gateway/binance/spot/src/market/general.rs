@@ -38,7 +38,8 @@ fn rate_limits(json: &mut Json, call: &Call<'_>) {
     let rules = call.shared.limits().rules(LimitScope::Spot);
     let shown = |kind| !call.is_socket || kind != RateLimitKind::RawRequests;
     for rule in rules.iter().filter(|rule| shown(rule.kind)) {
-        let (kind, interval) = (rule.kind.as_str(), rule.interval.as_str());
+        let kind = rule.kind.as_str();
+        let interval = rule.interval.as_str();
         json.object(|json| rate_limit(json, kind, interval, rule.interval_count, rule.limit));
     }
     let connects_max = call.shared.options.connects_per_five_minutes;

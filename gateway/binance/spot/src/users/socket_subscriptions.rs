@@ -51,14 +51,15 @@ impl UserSubscriptions for SocketSubscriptions {
         id: Option<u32>,
         now: Stamp,
     ) -> Result<(), ApiError> {
-        let is_meant = |it: &Listener| {
-            it.connection == connection && id.is_none_or(|id| it.wrap == Wrapper::Subscription(id))
+        let is_meant = |listener: &Listener| {
+            listener.connection == connection
+                && id.is_none_or(|id| listener.wrap == Wrapper::Subscription(id))
         };
         if id.is_some() && !self.users.listeners.values().flatten().any(is_meant) {
             let text = "User Data Stream subscription not active.";
             return Err(ApiError::new(-2036, text));
         }
-        self.users.retain(|it| !is_meant(it), Some(now));
+        self.users.retain(|listener| !is_meant(listener), Some(now));
         Ok(())
     }
 
@@ -67,7 +68,10 @@ impl UserSubscriptions for SocketSubscriptions {
     }
 
     fn logged_out(&mut self, connection: u64, now: Stamp) {
-        self.users.retain(|it| it.connection != connection || !it.is_of_logon, Some(now));
+        self.users.retain(
+            |listener| listener.connection != connection || !listener.is_of_logon,
+            Some(now),
+        );
     }
 
     fn disconnected(&mut self, connection: u64) {
@@ -96,7 +100,7 @@ impl ClientApi<OrderState> for SocketSubscriptions {
 impl LatencyPublisher for SocketSubscriptions {
     fn wants_latency(&self) -> LatencySelection {
         let about = EventAttributes { event: report::EVENT, ..EventAttributes::default() };
-        let wants = |it: &Listener| it.filter.accepts(&about);
+        let wants = |listener: &Listener| listener.filter.accepts(&about);
         let accounts = self.users.listeners.iter().filter(|(_, of)| of.iter().any(wants));
         LatencySelection { all: false, accounts: accounts.map(|(account, _)| *account).collect() }
     }
