@@ -11,7 +11,7 @@ use cli_support::Signals;
 use cli_support::escaped::escaped;
 use config::import::{import, write_tables};
 use config::local::ClusterSettings;
-use config::{Account, Changes, Config, Deletions, Fused, KeyText, Local, plan};
+use config::{Account, Changes, Config, Deletions, Fused, KeyText, Local, Plan, plan};
 use engine::Engine;
 use gateway_core::exchange_info;
 use marketdata::names::Pair;
@@ -125,7 +125,14 @@ fn plan_text(settings: &arguments::Settings) -> Result<String> {
         settings.config.is_some(),
         "name the file to plan with --config FILE; that of `serve --stocks` is stocks.toml"
     );
-    let config = load(settings)?;
+    Ok(match plan_next_start(&load(settings)?)? {
+        (proposed, None) => proposed.to_string(),
+        (proposed, Some(kept)) => proposed.text_with_differences(&kept),
+    })
+}
+
+/// Returns the changes of the next start, and those that it leaves out because of the admin API.
+pub(crate) fn plan_next_start(config: &Config) -> Result<(Plan, Option<Plan>)> {
     let data = &config.local.data_directory;
     let mut engine = engine_of(data)?;
     let state = VenueState::of(&engine);
@@ -134,14 +141,14 @@ fn plan_text(settings: &arguments::Settings) -> Result<String> {
         None => Sealer::in_memory(random_bytes()?),
     };
     let now = node_link::now();
-    let mut changes = Changes::new(&config, &state, &sealer, now);
-    let mut changed = changes.of(&config)?;
-    let mut demo = demo_beside(&config, &state)?;
+    let mut changes = Changes::new(config, &state, &sealer, now);
+    let mut changed = changes.of(config)?;
+    let mut demo = demo_beside(config, &state)?;
     if let Some(demo) = &mut demo {
         demo.venue = changes.returning_from(std::mem::take(&mut demo.venue));
         *demo = changes.of(demo)?;
     }
-    let deletions = Deletions::find(&config, &mut changes, KeyText::Whole)?;
+    let deletions = Deletions::find(config, &mut changes, KeyText::Whole)?;
     if deletions.may_destroy_orders() {
         deletions.check_open_orders(&engine)?;
     }
@@ -155,10 +162,10 @@ fn plan_text(settings: &arguments::Settings) -> Result<String> {
     proposed.steps.extend(price_models::steps(&config.venue, &deletions, &state, now));
     proposed.steps.extend(deletions.steps(&state, |_| true));
     if changes.kept() == 0 {
-        return Ok(proposed.to_string());
+        return Ok((proposed, None));
     }
-    let kept = plan::unchecked(&config, &VenueState::of(&engine), &sealer)?;
-    Ok(proposed.text_with_differences(&kept))
+    let kept = plan::unchecked(config, &VenueState::of(&engine), &sealer)?;
+    Ok((proposed, Some(kept)))
 }
 
 /// The demo's configuration, if `serve --demo` has added its accounts to the configured ones. A demo cluster has them

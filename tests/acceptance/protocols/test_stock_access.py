@@ -50,3 +50,23 @@ def test_a_file_names_its_own_exchange_and_not_another_on_its_port(binary, tmp_p
             assert halt("meant", ".").returncode == 0
         with start("other"):
             assert "another one has its address" in halt("meant", working_folder).stderr
+
+
+@pytest.mark.parametrize("is_edited", [False, True])
+def test_a_start_in_another_folder_does_not_apply_the_shipped_file_to_an_edited_exchange(binary, tmp_path, is_edited):
+    data = tmp_path / "data"
+    command = [binary, "serve", *OPTIONS, "--listen=127.0.0.1:0", f"--data={data}", "--ready-file=ready"]
+    home, other = tmp_path / "home", tmp_path / "other"
+    home.mkdir()
+    other.mkdir()
+    (home / "stocks.toml").write_text(SHIPPED.replace('name = "bob"', 'name = "carol"') if is_edited else SHIPPED)
+    with launch([*command, "--with-parent"], data, home / "ready", cwd=home):
+        pass
+    if is_edited:
+        refused = subprocess.run(command, cwd=other, capture_output=True, text=True, check=False, timeout=60)
+        assert refused.returncode == 1
+        assert "start in the folder that has its stocks.toml" in refused.stderr
+        assert not (other / "stocks.toml").exists()
+    else:
+        with launch([*command, "--with-parent"], data, other / "ready", cwd=other):
+            assert (other / "stocks.toml").read_text() == SHIPPED

@@ -1,16 +1,19 @@
 //! `serve --stocks`: the stock exchange whose configuration is part of the program, by itself or as the demo's market.
 
-use std::fs::File;
+use std::fs::{self, File};
 use std::io::{ErrorKind, Write};
 
-use anyhow::{Context, Result, ensure};
-use config::{Config, Instrument};
+use anyhow::{Context, Result, bail, ensure};
+use config::{Config, Instrument, PlanError};
 use markets::demo::QUIET_SYMBOL;
 use markets::demo_account;
 use markets::demo_stocks::{CONFIGURATION, DemoStocks};
+use node::NodeFile;
 use node::venue::VenueState;
+use protocol::Command;
 
-use crate::arguments::Serve;
+use crate::arguments::{Serve, Settings};
+use crate::commands;
 use crate::logging::banner;
 use crate::markets::Markets;
 use crate::serve::sources;
@@ -34,15 +37,44 @@ pub fn apply_flag(args: &mut Serve) -> Result<()> {
         "--stocks reads ./{FILE_NAME}: leave it or --config out"
     );
     let text = if args.account.short_sales { with_short_sales() } else { CONFIGURATION.to_owned() };
+    args.settings.config = Some(FILE_NAME.into());
+    args.has_stocks_file = true;
     match File::create_new(FILE_NAME).and_then(|mut file| file.write_all(text.as_bytes())) {
-        Ok(()) => banner!("wrote {FILE_NAME}, which defines this exchange"),
+        Ok(()) => {
+            if let Err(error) = check_new_file(&args.settings) {
+                fs::remove_file(FILE_NAME)?;
+                return Err(error);
+            }
+            banner!("wrote {FILE_NAME}, which defines this exchange");
+        }
         Err(error) if error.kind() == ErrorKind::AlreadyExists => {}
         Err(error) => {
             return Err(error).context("cannot write stocks.toml: start in a folder of your own");
         }
     }
-    args.settings.config = Some(FILE_NAME.into());
-    args.has_stocks_file = true;
+    Ok(())
+}
+
+/// The shipped file would undo the edits of the file from which an existing exchange was made, such as a deleted key.
+fn check_new_file(settings: &Settings) -> Result<()> {
+    let config = commands::load(settings)?;
+    let data = &config.local.data_directory;
+    if !NodeFile::exists(data) {
+        return Ok(());
+    }
+    let refusal = || {
+        format!(
+            "there is no {FILE_NAME} here, and a new one would change the exchange in {}: start in the folder that \
+             has its {FILE_NAME}, or name a new folder with --data",
+            data.display()
+        )
+    };
+    let (plan, _) = match commands::plan_next_start(&config) {
+        Err(error) if error.is::<PlanError>() => bail!(refusal()),
+        planned => planned?,
+    };
+    let is_upgrade = |command: &Command| matches!(command, Command::SetRules(_));
+    ensure!(plan.is_new || plan.commands().all(is_upgrade), refusal());
     Ok(())
 }
 
