@@ -270,8 +270,21 @@ impl<'a> Changes<'a> {
             state.trade_group = current.trade_group;
             state.permissions = current.permissions & !account_permission::SHORT_SALES;
         }
+        let restored = self.permissions_before_deletion(wanted).filter(|_| state.permissions == 0);
         *wanted = self.merge(Item::Account(wanted.name), wanted.clone(), state)?;
+        wanted.permissions = restored.unwrap_or(wanted.permissions);
         Ok(())
+    }
+
+    /// `None` unless the account was deleted, and the file gives it the same permissions as before that.
+    fn permissions_before_deletion(&self, account: &Account) -> Option<u8> {
+        let record = self.state.configuration.get(&Item::Account(account.name).id())?;
+        let [permissions, of_file, ..] = *record;
+        let [_, of_file_now] = account.checksums();
+        if Provenance::of(record) != Provenance::Ended || of_file != of_file_now {
+            return None;
+        }
+        u8::try_from(permissions).ok()
     }
 
     fn risk(&mut self, wanted: &mut Risk) -> Result<()> {

@@ -95,6 +95,13 @@ impl Deletions {
                     let status = changes.state().instruments[symbol].status;
                     changes.record_end(*id, &[status as u32]);
                 }
+                // Its permissions may be the admin API's. They return with it, unless the file states others.
+                Item::Account(name) => {
+                    let state = changes.state();
+                    let of_file = state.configuration.get(id).map_or(0, |record| record[1]);
+                    let permissions = state.accounts[name].permissions & account_permission::ALL;
+                    changes.record_end(*id, &[permissions.into(), of_file]);
+                }
                 _ => changes.record_end(*id, &[]),
             }
         }

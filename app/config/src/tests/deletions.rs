@@ -356,3 +356,26 @@ fn a_file_cannot_both_define_and_remove_an_item() {
     let message = "t.toml:3:1: this table has `remove = true`, but the file also defines what it removes; allowed: one of the two";
     check(&text, message);
 }
+
+#[test]
+fn an_account_that_the_admin_api_has_restricted_returns_with_that_restriction() {
+    let with_bob = plain() + BOB;
+    let permissions = account_permission::DEPOSIT;
+    let permissions_after = |put_back: &str| {
+        let mut exchange = Exchange::of(&with_bob);
+        let envelope = Envelope::INTERNAL;
+        exchange.by_admin(DefineAccount {
+            envelope,
+            name: name("bob"),
+            trade_group: 0,
+            permissions,
+        });
+        exchange.restart(&plain());
+        exchange.restart(put_back);
+        exchange.restart(put_back);
+        exchange.state.accounts[&name("bob")].permissions
+    };
+    assert_eq!(permissions_after(&with_bob), permissions);
+    let edited = format!("{with_bob}permissions = [\"TRADE\"]\n");
+    assert_eq!(permissions_after(&edited), account_permission::TRADE);
+}
