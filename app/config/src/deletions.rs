@@ -76,8 +76,9 @@ impl Deletions {
         let mut deletions = Deletions { file, endings: BTreeMap::new() };
         let unconfirmed = finder.collect(&mut deletions)?;
         let mut refusals = deletions.loans_in_use(state);
+        let plan_command = config.plan_command().unwrap_or_default();
         for item in finder.without_parts(unconfirmed)? {
-            refusals.push(names::unconfirmed(&deletions.file, item, state, keys));
+            refusals.push(names::unconfirmed(&deletions.file, item, state, keys, &plan_command));
         }
         if !refusals.is_empty() {
             return Err(PlanError(refusals).into());

@@ -68,6 +68,7 @@ use std::sync::Arc;
 
 use cli_support::open;
 use cli_support::open::Kind;
+use cli_support::text::command_line;
 
 /// The largest configuration file.
 pub const CONFIG_BYTES_MAX: u64 = 64 << 20;
@@ -258,6 +259,13 @@ impl Config {
                 .any(|it| it.key == setting.key && it.value != setting.shown(setting.default))
         });
         changed.map(|it| it.key)
+    }
+
+    /// The command that plans the next start. `None` if no file defines the exchange.
+    pub fn plan_command(&self) -> Option<String> {
+        let file = self.exchange_file.as_deref()?;
+        let data = self.local.data_directory.to_string_lossy();
+        Some(command_line(&["outcry", "config", "plan", "--config", file, "--data", &data]))
     }
 
     /// Every value in force. Secrets are `***`.

@@ -82,10 +82,11 @@ pub(super) fn unconfirmed(
     item: Item,
     state: &VenueState,
     keys: KeyText,
+    plan_command: &str,
 ) -> ConfigError {
     let confirmation = match item {
         Item::Key(key) if keys.of(&key) != key.as_str() => {
-            "with its `key` and remove = true; `outcry config plan` shows the whole key".to_owned()
+            format!("with its `key` and remove = true; `{plan_command}` shows the whole key")
         }
         Item::Key(key) => format!("with key = {:?} and remove = true", key.as_str()),
         Item::BnbBurn(_) | Item::ShortSales(_) | Item::GeneratedPrices(_) | Item::Intraday(_) => {

@@ -161,10 +161,11 @@ impl Startup<'_> {
             commands.retain(|it| !self.is_left_to_leader(it, state));
         }
         if let kept @ 1.. = changes.kept() {
-            info!(
-                "changes made through the admin API stay in force ({kept}): `outcry config plan` \
-                 shows how they differ from the configuration"
-            );
+            let advice = self.config.plan_command().map(|command| {
+                format!(": `{command}` shows how they differ from the configuration")
+            });
+            let advice = advice.unwrap_or_default();
+            info!("changes made through the admin API stay in force ({kept}){advice}");
         }
         commands.extend(changes.into_records());
         Ok((commands, deletions))
@@ -199,7 +200,10 @@ impl Startup<'_> {
         }
         if let more @ 1.. = differences.len().saturating_sub(DIFFERENCES_MAX) {
             differences.truncate(DIFFERENCES_MAX);
-            differences.push(format!("{more} more, which `outcry config plan` lists"));
+            differences.push(match self.config.plan_command() {
+                Some(command) => format!("{more} more, which `{command}` lists"),
+                None => format!("{more} more"),
+            });
         }
         (differences, deletions)
     }
