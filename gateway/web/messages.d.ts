@@ -370,7 +370,14 @@ interface StockAccount {
   equity: string;
   buyingPower: string;
   /** Present if the account may sell short. */
-  shortSales?: { shortValue: string; sellingPower: string; initialMargin: string; maintenanceMargin: string; cashDebt: string };
+  shortSales?: {
+    shortValue: string;
+    sellingPower: string;
+    initialMargin: string;
+    maintenanceMargin: string;
+    cashDebt: string;
+    hasMarginCall: boolean;
+  };
 }
 
 interface StockPosition {

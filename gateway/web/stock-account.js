@@ -86,7 +86,8 @@ function warningsOf({ currency, equity, positions, shortSales }) {
   const warnings = [];
   const buyIns = positions.filter(({ buyIn }) => buyIn).map(({ symbol }) => symbol);
   if (buyIns.length) warnings.push(`Buy-in pending: ${buyIns.length > 3 ? `${buyIns.length} stocks` : buyIns.join(', ')}.`);
-  if (Number(equity) < Number(shortSales.maintenanceMargin)) warnings.push('Equity is below the maintenance margin.');
+  if (shortSales.hasMarginCall) warnings.push('Margin call: positions are closed as soon as they trade, unless a deposit meets it.');
+  else if (Number(equity) < Number(shortSales.maintenanceMargin)) warnings.push('Equity is below the maintenance margin.');
   if (Number(shortSales.cashDebt)) warnings.push(`Cash debt: ${exact(shortSales.cashDebt, 2)} ${currency}.`);
   return warnings;
 }

@@ -139,6 +139,7 @@ async function getBoughtIn(page) {
   await setPrice('BBB', 95);
   await has(page, '#stock-account .warn', /^Equity is below the maintenance margin\.$/);
   await exchange.admin('POST', 'end-of-day', {});
+  await has(page, '#stock-account .warn', /^Margin call: /);
   await exchange.admin('POST', 'instruments/BBB/recall', {});
   await hasPosition(page, 'BBB | −200 | 50.00 | 95.00 | −19,000.00 | −9,000.00 | buy-in of 200 pending after a recall');
   await has(page, '#stock-account .warn', /^Buy-in pending: BBB\./);

@@ -18,7 +18,9 @@ pub fn write_stock_accounts(json: &mut Json, views: &Views, account: &Account) {
     }
     let accounts = &views.accounts;
     for (currency, stocks) in by_currency {
-        json.object(|json| StockAccount { accounts, account, currency }.write(json, &stocks));
+        let has_margin_call = views.controls.margin_calls.contains(&(account.id, currency));
+        let stock_account = StockAccount { accounts, account, currency, has_margin_call };
+        json.object(|json| stock_account.write(json, &stocks));
     }
 }
 
@@ -27,12 +29,13 @@ struct StockAccount<'a> {
     accounts: &'a Accounts,
     account: &'a Account,
     currency: AssetId,
+    has_margin_call: bool,
 }
 
 impl StockAccount<'_> {
     /// `stocks` is not empty.
     fn write(&self, json: &mut Json, stocks: &[&Instrument]) {
-        let StockAccount { accounts, account, currency } = *self;
+        let StockAccount { accounts, account, currency, .. } = *self;
         let mut margin = StockMargin::new(accounts.net_balance(account, currency));
         json.text_field("currency", stocks[0].definition.quote.as_str());
         json.array_field("positions", |json| {
@@ -50,7 +53,7 @@ impl StockAccount<'_> {
     }
 
     fn write_totals(&self, json: &mut Json, margin: &StockMargin) {
-        let StockAccount { accounts, account, currency } = *self;
+        let StockAccount { accounts, account, currency, .. } = *self;
         let free = accounts.balance(account, currency).free;
         json.decimal_field("cash", margin.cash);
         json.decimal_field("longValue", margin.long_value);
@@ -70,6 +73,7 @@ impl StockAccount<'_> {
             json.decimal_field("initialMargin", margin.initial_margin(rates));
             json.decimal_field("maintenanceMargin", margin.maintenance_margin(rates));
             json.decimal_field("cashDebt", debt);
+            json.flag_field("hasMarginCall", self.has_margin_call);
         });
     }
 

@@ -20,13 +20,14 @@
         shortSales:
           description: Only for an account that may sell short
           type: object
-          required: [shortValue, sellingPower, initialMargin, maintenanceMargin, cashDebt]
+          required: [shortValue, sellingPower, initialMargin, maintenanceMargin, cashDebt, hasMarginCall]
           properties:
             shortValue: { $ref: "#/components/schemas/Decimal" }
             sellingPower: { $ref: "#/components/schemas/Decimal", description: The value of the new short positions that it can open }
             initialMargin: { $ref: "#/components/schemas/Decimal" }
             maintenanceMargin: { $ref: "#/components/schemas/Decimal" }
             cashDebt: { $ref: "#/components/schemas/Decimal" }
+            hasMarginCall: { type: boolean, description: A margin call is pending }
     StockPosition:
       type: object
       required: [symbol, quantity, locked, lastPrice, value]
