@@ -215,11 +215,12 @@ async function loadClosed(account) {
 async function load() {
   const account = S.account;
   await symbolsLoaded;
-  const [refusals, openLists, recentLists, opened, closed] = await Promise.all([
+  // This also opens the account's stream of futures. An order in a symbol that is not listed below then comes as an event.
+  const opened = await accountCall('openOrders.status');
+  const [refusals, openLists, recentLists, closed] = await Promise.all([
     admin('refusals?account=' + encodeURIComponent(account)),
     accountCall('openOrderLists.status'),
     accountCall('allOrderLists', { limit: KEPT }),
-    accountCall('openOrders.status'),
     loadClosed(account),
   ]);
   await Promise.all(refusals.map(reloadFilters));

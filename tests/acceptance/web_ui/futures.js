@@ -74,4 +74,20 @@ export async function checkFutures(exchange) {
   await page.locator('#positions').waitFor({ state: 'hidden' });
   isSilent(page);
   await page.context().close();
+  await seeAnOrderFromBeforeTheLogon(exchange);
+}
+
+/** The order is the account's first in the contract, and has ended before the page gets the account's events. */
+async function seeAnOrderFromBeforeTheLogon(exchange) {
+  const page = await browse('desktop', 'dark');
+  const order = { symbol: 'LTCUSDT', side: 'BUY', type: 'LIMIT', timeInForce: 'IOC', quantity: '1.234', price: '79' };
+  let sent;
+  await page.routeWebSocket(/ws-fapi/, async (socket) => {
+    sent ??= page.locator('#symbols [data-symbol]').first().waitFor().then(() => exchange.send('A', 'order', order, '/fapi/v1'));
+    await sent;
+    socket.connectToServer();
+  });
+  await page.goto(exchange.link);
+  await hasRow(page, '#mine', /Buy LTC\/USDT Perp .*1\.234.* Expired/);
+  await page.context().close();
 }
