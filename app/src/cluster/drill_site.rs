@@ -5,9 +5,10 @@ use std::fs;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use config::Instrument;
+use config::{Durability, Instrument};
 use drill::{
     ClusterClient, DrillCluster, FakeClock, Feed, InterruptCheck, Layout, Links, ManagedCluster,
     NodeAction, traders_on,
@@ -34,6 +35,7 @@ use super::settings::NodeSettings;
 use super::standby_ports::StandbyPorts;
 use super::user_settings;
 use super::venue::Venue;
+use crate::arguments::Settings;
 use crate::serve::demo::bots::Bots;
 
 const CONFIG_BYTES_MAX: u64 = 64 << 20;
@@ -320,6 +322,19 @@ impl ManagedCluster for LocalSite {
 
     fn shown_settings(&self) -> Vec<String> {
         self.nodes.all[0].settings.iter().map(|setting| user_settings::shown(setting)).collect()
+    }
+
+    fn power_loss_max(&self) -> Result<Duration> {
+        let node = &self.nodes.all[0];
+        let settings =
+            Settings { config: Some(node.config.clone()), data: None, set: node.settings.clone() };
+        let local = crate::commands::load(&settings)?.local;
+        Ok(match local.durability {
+            Durability::Sync => Duration::ZERO,
+            Durability::Async => local.async_interval,
+            // A snapshot is skipped after few commands, so no setting limits the time since the last one.
+            Durability::Memory => Duration::MAX,
+        })
     }
 
     fn key_of(&self, account: &str) -> Result<Credentials> {

@@ -68,7 +68,7 @@ def test_a_power_failure_loses_nothing_by_default(binary, tmp_path, nodes):
     assert [node["durability"] for node in report["conditions"]["nodes"]] == ["sync"] * nodes
 
 
-@pytest.mark.parametrize(("nodes", "rpo", "expected_status"), [(1, "0", 1), (3, "0", 1), (3, "1m", 0)])
+@pytest.mark.parametrize(("nodes", "rpo", "expected_status"), [(1, "0", 1), (1, "9s", 1), (3, "0", 1), (3, "1m", 0)])
 def test_a_power_failure_with_async_loses_orders_and_the_rpo_decides(binary, tmp_path, nodes, rpo, expected_status):
     # A busy machine may respond later than the usual interval ends.
     settings = ["log.async_interval_ms=10000", "log.durability=async"]

@@ -119,6 +119,9 @@ pub trait ManagedCluster: DrillCluster {
     /// [`Layout::settings`], without the values that are secret.
     fn shown_settings(&self) -> Vec<String>;
 
+    /// The trading that a power failure can lose with the nodes' durability. `Duration::MAX` if it has no limit.
+    fn power_loss_max(&self) -> Result<Duration>;
+
     /// The key of an account.
     fn key_of(&self, account: &str) -> Result<Credentials>;
 

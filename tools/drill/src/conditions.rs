@@ -1,5 +1,7 @@
 //! The subject, time and place of a drill. Every report has them, so that it can be filed.
 
+use std::time::Duration;
+
 use anyhow::Result;
 use cli_support::escaped::escaped;
 use cli_support::text::count;
@@ -27,6 +29,8 @@ pub(crate) struct Conditions {
     pub(crate) settings: Vec<String>,
     /// The number of busy loops that competed for the CPU.
     pub(crate) busy_loops: u32,
+    /// The trading that a power failure can lose. It is zero for `--cluster`, whose power is never cut.
+    pub(crate) power_loss_max: Duration,
 }
 
 /// What a node says about itself.
@@ -48,6 +52,7 @@ impl Conditions {
         let nodes = (1..=client.count()).map(|node| NodeSettings::ask(client, node));
         let nodes = nodes.collect::<Result<_>>()?;
         let settings = cluster.managed().map(|own| own.shown_settings());
+        let power_loss_max = cluster.managed().map(|own| own.power_loss_max()).transpose()?;
         Ok(Conditions {
             date: second_text(sdk::unix_ms() / 1_000) + "Z",
             machine: platform::machine::description(),
@@ -55,6 +60,7 @@ impl Conditions {
             nodes,
             settings: settings.unwrap_or_default(),
             busy_loops: 0,
+            power_loss_max: power_loss_max.unwrap_or_default(),
         })
     }
 

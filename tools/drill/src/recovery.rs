@@ -58,8 +58,8 @@ pub(crate) struct Recovery {
     pub(crate) loss: Loss,
     /// `None` allows any loss.
     pub(crate) rpo_us: Option<u64>,
-    /// Whether the nodes' durability allows this fault to lose orders. It then misses an RPO of 0 even if it has lost none.
-    pub(crate) may_lose_orders: bool,
+    /// The trading that the nodes' durability allows this fault to lose. The drill's own timing may lose less.
+    pub(crate) possible_loss: Duration,
 }
 
 impl Recovery {
@@ -88,10 +88,15 @@ impl Recovery {
     }
 
     pub(crate) fn meets_rpo(&self) -> bool {
+        self.has_lost_within_rpo()
+            && self.rpo_us.is_none_or(|rpo_us| microseconds(self.possible_loss) <= rpo_us)
+    }
+
+    fn has_lost_within_rpo(&self) -> bool {
         match self.rpo_us {
             None => true,
             // A single order covers no time.
-            Some(0) => self.loss.orders == 0 && !self.may_lose_orders,
+            Some(0) => self.loss.orders == 0,
             Some(rpo_us) => self.loss.span_us <= rpo_us,
         }
     }
@@ -103,15 +108,22 @@ impl Recovery {
         if !self.meets_rto() {
             missed.push(format!("{title}: the outage lasted {outage}; the RTO is {rto}"));
         }
-        if !self.meets_rpo() && self.loss.orders == 0 {
-            missed.push(format!(
-                "{title}: nothing was lost this time, but only durability sync has an RPO of 0"
-            ));
-        } else if !self.meets_rpo() {
+        if !self.has_lost_within_rpo() {
             let orders = count(self.loss.orders as usize, "acknowledged order");
             missed.push(format!(
                 "{title}: {orders} lost, from up to {span} of trading; the RPO is {rpo}"
             ));
+        } else if !self.meets_rpo() {
+            let possible = match self.possible_loss {
+                Duration::MAX => {
+                    "durability memory can lose all since the last snapshot".to_owned()
+                }
+                interval => format!(
+                    "durability async can lose {} (log.async_interval_ms)",
+                    time_text(microseconds(interval))
+                ),
+            };
+            missed.push(format!("{title}: {possible}; the RPO is {rpo}"));
         }
         missed
     }
@@ -181,7 +193,7 @@ mod tests {
                 rto_us: 1_000,
                 loss,
                 rpo_us,
-                may_lose_orders: false,
+                possible_loss: Duration::ZERO,
             };
             assert_eq!(recovery.missed("x").concat(), missed);
             assert_eq!(recovery.is_met(), missed.is_empty());

@@ -72,6 +72,11 @@ impl Drill {
 
     fn judged(self, fault: Fault, durability: &str, targets: RecoveryTargets) -> Report {
         let node = NodeSettings { durability: durability.to_owned(), ..NodeSettings::default() };
+        let power_loss_max = match durability {
+            "sync" => Duration::ZERO,
+            "async" => Duration::from_millis(50),
+            _ => Duration::MAX,
+        };
         let run = Run {
             fault,
             victim: 1,
@@ -94,7 +99,11 @@ impl Drill {
             damages: Vec::new(),
             commands: 0,
             checks: Vec::new(),
-            conditions: Conditions { nodes: vec![node; 3], ..Conditions::default() },
+            conditions: Conditions {
+                nodes: vec![node; 3],
+                power_loss_max,
+                ..Conditions::default()
+            },
             targets,
         };
         Report::of(&outcome, false)
@@ -276,10 +285,16 @@ fn the_rpo_allows_a_loss_only_in_a_power_failure_without_sync() {
 }
 
 #[test]
-fn only_sync_meets_an_rpo_of_zero_even_if_nothing_was_lost() {
-    for (durability, is_passed) in [("sync", true), ("async", false)] {
-        let report =
-            Drill::new([0; 3]).judged(Fault::Power, durability, RecoveryTargets::default());
+fn an_rpo_below_the_possible_loss_is_missed_even_if_nothing_was_lost() {
+    for (durability, rpo_ms, is_passed) in [
+        ("sync", None, true),
+        ("async", None, false),
+        ("async", Some(49), false),
+        ("async", Some(50), true),
+        ("memory", Some(3_600_000), false),
+    ] {
+        let targets = RecoveryTargets { rto: None, rpo: rpo_ms.map(Duration::from_millis) };
+        let report = Drill::new([0; 3]).judged(Fault::Power, durability, targets);
         assert_eq!(report.total.lost, 0);
         assert_all_forms_agree(&report, is_passed);
     }

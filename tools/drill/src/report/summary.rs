@@ -1,6 +1,7 @@
 //! The results of a drill, summarized for each kind of fault and compared with the targets.
 
 use std::ops::Range;
+use std::time::Duration;
 
 use cli_support::text::count;
 use html_page::Fact;
@@ -267,8 +268,9 @@ impl Row {
                 && numbers.contains(&finding.number)
                 && requests.get(finding.number).completion == Completion::Closed
         };
-        let may_lose_orders = fault == Fault::Power && !outcome.conditions.is_synced();
-        let rpo_us = if may_lose_orders { targets.rpo_us().unwrap_or(0) } else { 0 };
+        let possible_loss =
+            if fault == Fault::Power { outcome.conditions.power_loss_max } else { Duration::ZERO };
+        let rpo_us = if possible_loss.is_zero() { 0 } else { targets.rpo_us().unwrap_or(0) };
         let mut row = Row {
             fault,
             runs: runs.len() as u64,
@@ -280,7 +282,7 @@ impl Row {
                 rto_us: targets.rto_us(),
                 loss: loss_of(runs, &numbers, outcome),
                 rpo_us: Some(rpo_us),
-                may_lose_orders,
+                possible_loss,
             },
             has_budget: targets.rto.is_none(),
             is_cluster: roles.len() > 1 && fault != Fault::Power,
@@ -404,7 +406,7 @@ impl Row {
 
     /// No order was lost against a guarantee, executed twice, or executed after its rejection.
     pub(crate) const fn has_kept_orders(&self) -> bool {
-        (self.recovery.may_lose_orders || self.counts.lost == 0)
+        (!self.recovery.possible_loss.is_zero() || self.counts.lost == 0)
             && self.counts.twice == 0
             && self.counts.denied == 0
     }

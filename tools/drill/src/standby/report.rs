@@ -1,6 +1,7 @@
 //! The report of the standby drill, as text, HTML, JSON and JUnit.
 
 use std::ops::Range;
+use std::time::Duration;
 
 use anyhow::Result;
 use cli_support::report_file::{ReportFile, ReportFormat};
@@ -94,7 +95,7 @@ impl Report {
                 rto_us: targets.rto_us(),
                 loss,
                 rpo_us,
-                may_lose_orders: false,
+                possible_loss: Duration::ZERO,
             };
             Step { title, counts: OrderCounts::of(numbers, requests, findings), recovery }
         };
