@@ -2,7 +2,6 @@
 
 use protocol::command::{account_permission, key_permission};
 use protocol::instrument::{AssetName, InstrumentDefinition, Symbol, flag};
-use protocol::{MILLISECOND_NS, MINUTE_NS, SECOND_NS};
 
 /// The prefix of client order ids that a gateway generated.
 pub(crate) const AUTOMATIC: &str = "auto";
@@ -48,10 +47,6 @@ pub(crate) const FLAGS: &[(u32, &str)] = &[
     (flag::OTO, "oto"),
     (flag::OPO, "opo"),
 ];
-
-/// Units of time, the longest first.
-pub(crate) const TIMES: &[(u64, &str)] =
-    &[(60 * MINUTE_NS, "h"), (MINUTE_NS, "m"), (SECOND_NS, "s"), (MILLISECOND_NS, "ms"), (1, "ns")];
 
 /// The funding interval of a `contract` line that has none: 8 hours.
 pub(crate) const FUNDING_INTERVAL_S_DEFAULT: u32 = 8 * 3_600;

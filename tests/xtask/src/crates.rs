@@ -53,7 +53,7 @@ pub(crate) const ROWS: &[Row] = &[
     row("common/tls", "tls", "store").system_tests("serve::tls serve::feed_live::tls").suites("protocols"),
     row("common/history-files", "history-files", "protocol platform store").system_tests("views serve::history_files"),
     row("common/bus", "bus", "protocol platform store history-files").system_tests("inline_execution retention serve::processes::gateways serve::processes::co_located serve::processes::shared_files"),
-    row("common/story", "story", "protocol").system_tests("story explain"),
+    row("common/story", "story", "protocol user-input").system_tests("story explain"),
     row("engine", "engine", "protocol").system_tests("determinism capture cascade futures_views mirror::rules mirror::policies"),
     row("replication/sequencer", "sequencer", "protocol store").system_tests("inline_execution serve::cluster"),
     row("replication/protobuf-build", "protobuf-build", "").system_tests("serve::cluster"),

@@ -26,6 +26,7 @@
 use protocol::futures::*;
 use protocol::instrument::InstrumentDefinition;
 use protocol::*;
+use std::time::Duration;
 
 use super::StoryParser;
 use super::settings::{next_switch, parse_definition};
@@ -200,9 +201,8 @@ impl StoryParser {
             CancelAllAlgoOrders { envelope, account, instrument }.into()
         } else if words.take("countdown") {
             let instrument = self.next_instrument(words, FIRST)?;
-            let duration = words.next("a time")?.strip_suffix("ms").ok_or("a time, as `5000ms`")?;
-            SetCountdown { envelope, account, instrument, duration_ms: parse_number(duration)? }
-                .into()
+            let duration_ms = parse_duration(words.next("a time")?, Duration::from_millis(1))?;
+            SetCountdown { envelope, account, instrument, duration_ms }.into()
         } else if words.take("leverage") {
             let instrument = self.next_instrument(words, FIRST)?;
             SetLeverage { envelope, account, instrument, leverage: next_number(words)? }.into()

@@ -55,6 +55,7 @@ use protocol::mirror::ClockAction;
 use protocol::*;
 use protocol::{DAY_NS, hex};
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use crate::words::*;
 use crate::{Numbering, SlotTracker, Step};
@@ -317,8 +318,7 @@ impl StoryParser {
             }
             "names" => {
                 words.take("kept");
-                let seconds = words.next("seconds")?.strip_suffix('s');
-                let window_s = seconds.and_then(|it| it.parse().ok()).ok_or("seconds, as `60s`")?;
+                let window_s = parse_duration(words.next("a time")?, Duration::from_secs(1))?;
                 SetIdempotencyWindow { envelope, window_s }.into()
             }
             "open_orders_max" => SetVenueLimits {

@@ -7,6 +7,7 @@ use protocol::instrument::{
 };
 use protocol::price_model::PriceModel;
 use protocol::*;
+use std::time::Duration;
 
 use super::words::*;
 use crate::words::*;
@@ -42,14 +43,12 @@ pub(super) fn parse_trading_rules(words: &mut Words<'_>) -> ParseResult<TradingR
             "band" => rules.volatility_band = parse_units(value)?,
             "over" => rules.volatility_minutes = parse_number(value)?,
             "auction" => {
-                let seconds = value.strip_suffix('s').ok_or("auction: a time such as 30s")?;
-                rules.volatility_auction_s = parse_number(seconds)?;
+                rules.volatility_auction_s = parse_duration(value, Duration::from_secs(1))?
             }
             "buckets" => {
-                let both = value.strip_suffix("ms").and_then(|it| it.split_once('x'));
-                let (count, width) = both.ok_or("buckets: COUNTxWIDTHms")?;
+                let (count, width) = value.split_once('x').ok_or("buckets: COUNTxWIDTHms")?;
                 rules.bucket_count = parse_number(count)?;
-                rules.bucket_width_ms = parse_number(width)?;
+                rules.bucket_width_ms = parse_duration(width, Duration::from_millis(1))?;
             }
             _ => return Err(format!("`{key}` is not a trading rule")),
         }

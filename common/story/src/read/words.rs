@@ -4,6 +4,7 @@ use protocol::DAY_NS;
 use protocol::futures::{AlgoKind, MarginType, PositionSide, PriceMatch};
 use protocol::*;
 use std::collections::VecDeque;
+use std::time::Duration;
 
 use crate::words::*;
 use protocol::date::parse_day;
@@ -214,14 +215,18 @@ pub(super) fn parse_signed(text: &str) -> ParseResult<i128> {
     format!("{sign}{integer}{fraction:0<8}").parse().map_err(|_| wrong())
 }
 
-/// `+60s`, `-1ms`: hours, minutes, seconds, milliseconds, nanoseconds.
+/// A duration in nanoseconds, which may be negative: `+60s`, `-1ms`.
 pub(super) fn parse_time(text: &str) -> ParseResult<i128> {
-    let split = text.rfind(|last: char| last.is_ascii_digit()).map_or(0, |last| last + 1);
-    let (number, unit) = text.split_at(split);
-    let unit_ns = TIMES.iter().find(|(_, it)| *it == unit).map(|(unit_ns, _)| *unit_ns);
-    let unit_ns = unit_ns.ok_or_else(|| format!("`{text}` is not a time such as +60s"))?;
-    let time_ns = parse_number::<i128>(number)?.checked_mul(unit_ns.into());
-    time_ns.ok_or_else(|| format!("`{text}` is too long"))
+    match text.strip_prefix('-') {
+        Some(past) => parse_duration::<i128>(past, Duration::from_nanos(1)).map(|time_ns| -time_ns),
+        None => parse_duration(text, Duration::from_nanos(1)),
+    }
+}
+
+/// A duration as a whole number of `unit`.
+pub(super) fn parse_duration<N: TryFrom<u64>>(text: &str, unit: Duration) -> ParseResult<N> {
+    let count = user_input::duration::whole(text, unit).and_then(|count| count.try_into().ok());
+    count.ok_or_else(|| format!("`{text}` is not a time that fits here, such as 60s"))
 }
 
 /// `YYYY-MM-DD`: the stamp of its midnight.

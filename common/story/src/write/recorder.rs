@@ -7,9 +7,12 @@ use protocol::{DAY_NS, hex};
 use super::Story;
 use super::settings::write_second;
 use super::wording::Form;
-use crate::words::*;
 use crate::{Numbering, Step, StoryParser};
 use protocol::date::date;
+
+/// Units of time, the longest first.
+const TIMES: &[(u64, &str)] =
+    &[(60 * MINUTE_NS, "h"), (MINUTE_NS, "m"), (SECOND_NS, "s"), (MILLISECOND_NS, "ms"), (1, "ns")];
 
 /// Writes a log from its beginning on.
 ///
