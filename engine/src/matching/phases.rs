@@ -323,10 +323,15 @@ impl Engine {
     pub(crate) fn uncross(&mut self, instrument: InstrumentId, out: &mut EventBuffer) -> Price {
         let synthetic = self.synthetic_book_in_auction(instrument);
         self.release_market_buys(instrument, out);
-        self.limit_market_buys(instrument, |engine| {
+        let with_source = |engine: &Engine| {
             let (interest, source) = engine.auction_interest(instrument);
             interest.result_with(&source).clearing
-        });
+        };
+        self.limit_market_buys(instrument, with_source);
+        while self.withdraw_exits_before_uncross(instrument, with_source, out) {
+            self.venue.market_mut(instrument).collect().unfunded.clear();
+            self.limit_market_buys(instrument, with_source);
+        }
         let (interest, source) = self.auction_interest(instrument);
         let AuctionResult { mut clearing, from_book } = interest.result_with(&source);
         let mut makers = Vec::new();
@@ -367,6 +372,8 @@ impl Engine {
         let is_crossed = market.book.is_crossed();
         assert!(!is_crossed, "an auction leaves the book of {instrument} crossed");
         self.venue.collecting.remove(&instrument);
+        // A source can reach a leftover target within this command.
+        self.withdraw_leftover_exits(out);
         if synthetic.is_some() {
             self.publish_synthetic_book(instrument, out);
         }

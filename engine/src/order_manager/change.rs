@@ -473,7 +473,7 @@ impl Engine {
         let order = PlannedOrder {
             account,
             side,
-            kind,
+            group: self.group_of(index),
             price: own_price(kind, price, self.orders.cold(index).stop_price),
             quantity,
             is_immediate: false,

@@ -9,7 +9,8 @@ use crate::matching::slab::{Order, cost, with_commission};
 use crate::order_manager::draft::Draft;
 use crate::short_sales::margin::PlannedOrder;
 use protocol::command::*;
-use protocol::short_sales::own_price;
+use protocol::rules::RULES_BROKER_MARGIN;
+use protocol::short_sales::{OrderGroup, own_price};
 use protocol::*;
 
 /// The values computed while checking an order's funds.
@@ -158,7 +159,7 @@ impl Engine {
         let order = PlannedOrder {
             account: new.account,
             side: new.side,
-            kind: if draft.is_paired { OrderKind::StopLoss } else { new.kind },
+            group: if draft.is_paired { OrderGroup::Other } else { self.order_group(new.kind) },
             price: own_price(new.kind, draft.price, new.stop_price),
             quantity,
             is_immediate: is_immediate || (new.kind == OrderKind::Limit && cannot_rest),
@@ -184,10 +185,10 @@ impl Engine {
         let order = PlannedOrder {
             account,
             side,
-            kind,
+            group: OrderGroup::Other,
             price,
             quantity: remaining,
-            is_immediate: !kind.is_limit(),
+            is_immediate: !kind.is_limit() || self.rules >= RULES_BROKER_MARGIN,
             needs_margin: false,
             replaces: index,
         };

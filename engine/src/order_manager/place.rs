@@ -6,7 +6,7 @@ use crate::matching::book::Level;
 use crate::matching::market::Market;
 use crate::matching::order_index::OrderIndex;
 use crate::matching::plan::{Remaining, Taker};
-use crate::matching::slab::{Order, Phase, with_commission};
+use crate::matching::slab::{Order, Phase, cost, with_commission};
 use crate::order_manager::check::{CheckedOrder, is_usual};
 use crate::order_manager::draft::Draft;
 use crate::order_manager::extra::Extra;
@@ -300,10 +300,12 @@ impl Engine {
     pub(crate) fn begin(&mut self, index: OrderIndex, out: &mut EventBuffer) {
         let Order { id, instrument, kind, phase, .. } = *self.orders.get(index);
         assert!(phase == Phase::Running, "order {id} begins, but is {phase:?}");
-        self.recount_order(index);
         if kind.is_contingent() {
             self.wait(index);
-        } else if self.orders.cold(index).time_in_force == TimeInForce::AtClose {
+            return self.recount_order(index);
+        }
+        self.recount_order(index);
+        if self.orders.cold(index).time_in_force == TimeInForce::AtClose {
             self.await_close(index, out);
         } else if self.venue.market_mut(instrument).is_collecting() {
             self.join_auction(index);
@@ -393,29 +395,37 @@ impl Engine {
         let order = self.orders.slab.get_mut(index);
         assert!(order.phase == Phase::Due, "order {} is {:?}, not due", order.id, order.phase);
         order.phase = Phase::Running;
-        let Order { id, account, instrument, side, kind, remaining, extra, .. } = *order;
+        let Order { id, account, instrument, side, kind, extra, .. } = *order;
         let execution = self.venue.market_mut(instrument).next_execution();
         self.orders.start_working(index);
         out.emit(OrderTriggered { order: id, account, instrument, execution });
         if extra != NONE {
             self.expire_other_of_pair(index, out);
+            if self.may_sell_short(account) {
+                self.recount_order(index);
+                self.note_closing_fill(index);
+            }
             if !self.resolve_peg(index, out) {
                 return;
             }
         }
-        let taker = Taker::of(&self.orders, index);
-        let unfilled = Remaining::Base { remaining };
         if side == Side::Buy && !kind.is_limit() {
-            let plan = self.plan(&self.orders.request(index), unfilled);
-            let reserved_rate = self.orders.reserved_rate(self.orders.get(index));
-            if !self.fund_triggered_order(index, with_commission(plan.pays, reserved_rate), out) {
-                let (status, reason) = (OrderStatus::Rejected, CloseReason::InsufficientBalance);
-                let held = self.orders.held(index);
-                self.close(index, held, status, reason, ClientOrderId::EMPTY, out);
-                return;
+            while !self.fund_triggered_order(index, self.cost_at_market(index), out) {
+                if !self.reduce_to_cover(index, out) {
+                    return self.reject(index, RejectReason::InsufficientBalance, out);
+                }
             }
         }
-        self.run(taker, unfilled, out);
+        let unfilled = Remaining::Base { remaining: self.orders.get(index).remaining };
+        self.run(Taker::of(&self.orders, index), unfilled, out);
+    }
+
+    /// What a triggered market buy would pay now, with its commission.
+    fn cost_at_market(&self, index: OrderIndex) -> Amount {
+        let order = self.orders.get(index);
+        let unfilled = Remaining::Base { remaining: order.remaining };
+        let plan = self.plan(&self.orders.request(index), unfilled);
+        with_commission(plan.pays, self.orders.reserved_rate(order))
     }
 
     /// Resolves the price of a triggered pegged order (§8). Returns whether it is still open.
@@ -438,12 +448,18 @@ impl Engine {
             self.reject(index, reason, out);
             return false;
         }
-        if !self.fund_triggered_order(index, self.need_of(&draft) - extra.held, out) {
-            self.reject(index, RejectReason::InsufficientBalance, out);
-            return false;
+        let more = |engine: &Engine| {
+            let value = cost(side, price, engine.orders.get(index).remaining);
+            with_commission(value, reserved_rate) - engine.orders.held(index)
+        };
+        while !self.fund_triggered_order(index, more(self), out) {
+            if !self.reduce_to_cover(index, out) {
+                self.reject(index, RejectReason::InsufficientBalance, out);
+                return false;
+            }
         }
         self.orders.slab.get_mut(index).price = price;
-        if self.update_hold(index, extra.held) {
+        if self.update_hold(index, self.orders.held(index)) {
             self.emit_paying_balance(index, out);
         }
         true

@@ -55,7 +55,8 @@ impl Engine {
             let allowed = earlier.map_or(borrowed, |buy_in| buy_in.short_max);
             let recalled = if recall.quantity.is_zero() { allowed } else { recall.quantity.into() };
             let owner = self.orders.find_owner(Owner { account, instrument });
-            self.withdraw_orders(owner, |order| order.side == Side::Sell, CloseReason::Recall, out);
+            let is_sale = |side, _| side == Side::Sell;
+            self.withdraw_orders(owner, is_sale, Amount::ZERO, CloseReason::Recall, out);
             let short_max = (allowed - recalled).max(Amount::ZERO);
             self.demand_buy_in(account, instrument, short_max, BuyInCause::Recall, out);
         }

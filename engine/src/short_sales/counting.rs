@@ -66,7 +66,7 @@ impl Engine {
 
     /// `None` for an order that needs no margin now.
     pub(super) fn counted_order(&self, index: OrderIndex) -> Option<CountedOrder> {
-        let Order { id, side, kind, remaining, phase, .. } = *self.orders.get(index);
+        let Order { id, side, remaining, phase, .. } = *self.orders.get(index);
         let pair =
             self.list_of(index).filter(|list| list.stage == Stage::Pair).map(OrderList::pair);
         let second = pair.map(|[_, second]| second);
@@ -83,11 +83,20 @@ impl Engine {
         {
             price = pair_price(side, price, self.own_price_of(second));
         }
-        Some(CountedOrder { side, group: self.order_group(kind), price, remaining })
+        Some(CountedOrder { side, group: self.group_of(index), price, remaining })
     }
 
-    /// Older rules count all orders of a side together.
-    pub(super) fn order_group(&self, kind: OrderKind) -> OrderGroup {
+    /// A pair or a triggered stop can rest in the book, where one taker could fill it together with a target. So
+    /// it counts with the targets.
+    pub(crate) fn group_of(&self, index: OrderIndex) -> OrderGroup {
+        let Order { kind, phase, .. } = *self.orders.get(index);
+        let is_triggered = kind.is_contingent() && matches!(phase, Phase::Running | Phase::Resting);
+        let is_paired = self.list_of(index).is_some_and(|list| list.stage == Stage::Pair);
+        if is_triggered || is_paired { OrderGroup::Other } else { self.order_group(kind) }
+    }
+
+    /// The group of a new order that is in no pair. Older rules count all orders of a side together.
+    pub(crate) fn order_group(&self, kind: OrderKind) -> OrderGroup {
         if self.rules >= RULES_BROKER_MARGIN { OrderGroup::of(kind) } else { OrderGroup::Other }
     }
 

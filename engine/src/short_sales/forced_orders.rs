@@ -87,12 +87,13 @@ impl Engine {
         self.hold_and_begin(index, out);
     }
 
-    /// Takes from an owner's affected orders all that does not reduce its position. Older rules take
-    /// everything. A buy-in stays.
+    /// Takes from an owner's affected orders all that does not reduce its position, of which `taken` shares are
+    /// closed otherwise. Older rules take everything. A buy-in stays.
     pub(super) fn withdraw_orders(
         &mut self,
         owner: Option<u32>,
-        is_affected: impl Fn(&Order) -> bool,
+        is_affected: impl Fn(Side, OrderGroup) -> bool,
+        taken: Amount,
         reason: CloseReason,
         out: &mut EventBuffer,
     ) {
@@ -102,12 +103,16 @@ impl Engine {
         let mut affected = Vec::new();
         for index in self.orders.iter_of_owner(owner) {
             let order = self.orders.get(index);
-            if is_affected(order) && Some(order.id) != buy_in {
-                affected.push(order.id);
+            if is_affected(order.side, self.group_of(index)) && Some(order.id) != buy_in {
+                affected.push(*order);
             }
         }
-        let mut kept = [[Amount::ZERO; OrderGroup::COUNT]; 2];
-        for id in affected {
+        if self.rules >= RULES_BROKER_MARGIN {
+            // Stops protect the position, so they are the first to be kept.
+            affected.sort_by_key(|order| OrderGroup::of(order.kind) != OrderGroup::Stop);
+        }
+        let mut kept = [[taken; OrderGroup::COUNT]; 2];
+        for Order { id, .. } in affected {
             // It may have closed with another order of its list.
             let Some(index) = self.orders.find(id) else { continue };
             if self.rules < RULES_BROKER_MARGIN {
@@ -115,13 +120,13 @@ impl Engine {
             } else if let Some(order) = self.counted_order(index) {
                 let kept = &mut kept[order.side as usize][order.group as usize];
                 let room = self.closable(account, asset, order.side) - *kept;
-                *kept += self.limit_order_to(index, room, reason, out);
+                *kept += self.limit_order_to(index, room.max(Amount::ZERO), reason, out);
             }
         }
     }
 
     /// Amends an order to at most this open quantity, or expires it. Returns what is left.
-    fn limit_order_to(
+    pub(super) fn limit_order_to(
         &mut self,
         index: OrderIndex,
         room: Amount,

@@ -16,7 +16,7 @@ use protocol::*;
 pub(crate) struct PlannedOrder {
     pub(crate) account: AccountId,
     pub(crate) side: Side,
-    pub(crate) kind: OrderKind,
+    pub(crate) group: OrderGroup,
     /// Its [`own_price`].
     pub(crate) price: Price,
     pub(crate) quantity: Quantity,
@@ -39,11 +39,20 @@ impl Engine {
         if self.leaves_no_larger(order, &position) {
             return Ok(());
         }
-        position.add_order(order.side, self.order_group(order.kind), order.price, order.quantity);
-        let mut margin = self.margin_without(order.account, market.quote, market.id);
-        margin.add(&position);
-        let is_covered = margin.equity() >= margin.initial_margin(&self.short_sales.rates);
-        require(is_covered, RejectReason::InitialMargin)
+        position.add_order(order.side, order.group, order.price, order.quantity);
+        require(self.has_margin_for(order.account, &position, market), RejectReason::InitialMargin)
+    }
+
+    /// Whether the equity covers the initial margin, with this position in place of the stock's present one.
+    pub(super) fn has_margin_for(
+        &self,
+        account: AccountId,
+        position: &StockPosition,
+        market: &Market,
+    ) -> bool {
+        let mut margin = self.margin_without(account, market.quote, market.id);
+        margin.add(position);
+        margin.equity() >= margin.initial_margin(&self.short_sales.rates)
     }
 
     pub(super) fn leaves_no_larger(&self, order: &PlannedOrder, position: &StockPosition) -> bool {
@@ -52,20 +61,10 @@ impl Engine {
         if self.rules < RULES_BROKER_MARGIN {
             return others.max(order.quantity.into()) <= closable;
         }
-        let quantity = Amount::from(order.quantity);
-        let open = OrderGroup::ALL.map(|group| position.open_orders(order.side, group).quantity);
-        let closes_at_most = others + quantity <= closable;
-        let waits_to_reverse = open[OrderGroup::Market as usize] > closable;
-        if closes_at_most && (order.is_immediate || !waits_to_reverse) {
-            return true;
-        }
-        // An order that rests could fill when the position has changed, so only these may reverse it.
-        let may_reverse = order.is_immediate || order.kind == OrderKind::Market;
-        // After a reversal, every other order of its side adds to the new position. Exits are checked as leftovers
-        // right after an immediate order, and must not hold it up.
-        let adding = open.into_iter().filter(|group| !order.is_immediate || *group > closable);
-        let all = quantity + adding.sum();
-        (may_reverse || closes_at_most) && all <= closable + closable
+        // The account's other orders do not hold it up: §59 checks them when it fills.
+        let may_reverse = order.is_immediate || order.group == OrderGroup::Market;
+        let quantity_max = if may_reverse { closable + closable } else { closable };
+        others + order.quantity.into() <= quantity_max
     }
 
     /// The quantity of the open orders that count together with this one. None do if it trades at once.
@@ -73,7 +72,7 @@ impl Engine {
         if order.is_immediate {
             return Amount::ZERO;
         }
-        position.open_orders(order.side, self.order_group(order.kind)).quantity
+        position.open_orders(order.side, order.group).quantity
     }
 
     /// The margin of an account that may sell short, with a new order on a stock.

@@ -24,7 +24,13 @@ impl Engine {
                 self.short_sales.calls.insert((account, currency), call);
             }
             for AccountStock { instrument, owner, .. } in self.stocks_in(account, currency) {
-                self.withdraw_orders(owner, |_| true, CloseReason::MarginCall, out);
+                self.withdraw_orders(
+                    owner,
+                    |_, _| true,
+                    Amount::ZERO,
+                    CloseReason::MarginCall,
+                    out,
+                );
                 if self.rules < RULES_BROKER_MARGIN {
                     let cause = BuyInCause::MarginCall;
                     self.demand_buy_in(account, instrument, Amount::ZERO, cause, out);
@@ -86,7 +92,7 @@ impl Engine {
         }
         let is_smaller = self.closable(account, shares, side) < closable;
         // This precedes the triggers, or a stop would trade more than is left.
-        self.withdraw_orders(stock.owner, |_| true, CloseReason::MarginCall, out);
+        self.withdraw_orders(stock.owner, |_, _| true, Amount::ZERO, CloseReason::MarginCall, out);
         self.run_consequences(before, out);
         is_smaller
     }

@@ -34,6 +34,8 @@ pub(crate) struct ShortSales {
 pub(crate) struct ClosingFills {
     pub(super) closable_before: Amount,
     pub(super) has_buy_in: bool,
+    /// Each was of a limit order that may rest, so it took as much from that group as from the position.
+    pub(super) are_of_limit_orders: bool,
 }
 
 #[derive(Debug, Default, PartialEq, Eq)]

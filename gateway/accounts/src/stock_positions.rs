@@ -27,7 +27,7 @@ impl Accounts {
         for order in open.filter_map(|id| self.order(id)) {
             let Some(price) = self.counted_price(order) else { continue };
             let remaining = order.quantity.0.saturating_sub(order.executed.0 + order.prevented.0);
-            let group = OrderGroup::of(order.kind);
+            let group = self.group_of(order);
             if price.is_zero() || (order.side == Side::Sell && price <= last_price) {
                 at_last[order.side as usize][group as usize] += Quantity(remaining).into();
             } else {
@@ -44,6 +44,13 @@ impl Accounts {
             }
         }
         position
+    }
+
+    /// A triggered stop and a pair count with the limit orders.
+    fn group_of(&self, order: &Order) -> OrderGroup {
+        let is_triggered = order.kind.is_contingent() && order.is_working();
+        let is_paired = self.open_pair_of(order).is_some_and(|[stop, _]| stop.id == order.id);
+        if is_triggered || is_paired { OrderGroup::Other } else { OrderGroup::of(order.kind) }
     }
 
     /// `None` for an order that does not count: a pending one, or the second of a pair.

@@ -15,6 +15,7 @@ mod filters;
 mod fix;
 mod futures;
 mod futures_state;
+mod leftover_exits;
 pub mod limits;
 mod listing;
 mod lists;

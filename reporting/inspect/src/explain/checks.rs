@@ -80,8 +80,8 @@ pub(super) fn funded_order<'a>(
     }
 }
 
-/// The stop as which the margin counts an OCO.
-pub(super) fn pair_as_stop(command: &Command) -> Option<RequestedOrder> {
+/// The one order as which the margin counts an OCO. Its kind puts it into the group of the limit orders.
+pub(super) fn pair_as_order(command: &Command) -> Option<RequestedOrder> {
     let [stop, other, ..] = match command {
         Command::NewOrderList(list) if list.kind == OrderListKind::Oco => &list.orders,
         _ => return None,
@@ -89,7 +89,7 @@ pub(super) fn pair_as_stop(command: &Command) -> Option<RequestedOrder> {
     let price_of = |order: &OrderRequest| own_price(order.kind, order.price, order.stop_price);
     let stop_price =
         pair_price(stop.request.side, price_of(&stop.request), price_of(&other.request));
-    let request = OrderRequest { kind: OrderKind::StopLoss, stop_price, ..stop.request };
+    let request = OrderRequest { kind: OrderKind::TakeProfit, stop_price, ..stop.request };
     // The figures are left out if either order is pegged.
     let terms = if other.terms.peg == PegPrice::None { stop.terms } else { other.terms };
     Some(RequestedOrder::new(&request, &terms))

@@ -15,7 +15,7 @@ use protocol::futures::{
 use protocol::short_sales::LoanCause;
 use protocol::*;
 
-use super::checks::{RequestedOrder, checks, funded_order, pair_as_stop, requested_orders};
+use super::checks::{RequestedOrder, checks, funded_order, pair_as_order, requested_orders};
 use super::facts::VenueFacts;
 use super::query::{Explanation, NoSuchOrder, OrderQuery};
 use super::timeline::CommandPosition;
@@ -388,7 +388,7 @@ impl Search {
         let checked = if is_of_loan { funded_order(command, &orders)? } else { requested };
         let counts_pair = matches!(failed, Some((_, RejectReason::InitialMargin)))
             && self.engine.rules() >= rules::RULES_BROKER_MARGIN;
-        let pair = pair_as_stop(command).filter(|_| counts_pair);
+        let pair = pair_as_order(command).filter(|_| counts_pair);
         self.add_values(&mut trail, pair.as_ref().unwrap_or(checked), command.envelope());
         Some(trail)
     }

@@ -134,8 +134,8 @@ impl Model {
         }
     }
 
-    /// Ends the auction: executes everything that can trade, at one price.
-    pub(super) fn uncross(&mut self, id: InstrumentId) {
+    /// Ends the auction: executes everything that can trade, at one price. Returns that, or 0.
+    pub(super) fn uncross(&mut self, id: InstrumentId) -> Price {
         self.limit_market_buys(id);
         let Indication { price, quantity, .. } = self.indication(id);
         let published = Amount(quantity);
@@ -187,6 +187,8 @@ impl Model {
         }
         self.instrument_mut(id).collecting = false;
         self.refresh(id);
+        self.withdraw_leftovers();
+        price
     }
 }
 

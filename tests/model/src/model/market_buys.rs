@@ -23,13 +23,22 @@ impl Model {
             self.order_mut(*id).upper = Price::ZERO;
             self.update_hold_and_emit(*id);
         }
+        self.lower_to_funds(instrument, &buys);
+        while self.withdraw_before_uncross(instrument) {
+            buys.iter().for_each(|id| self.order_mut(*id).unfunded = 0);
+            self.lower_to_funds(instrument, &buys);
+        }
+    }
+
+    /// Steps 2 to 4.
+    fn lower_to_funds(&mut self, instrument: InstrumentId, buys: &[OrderId]) {
         let first = self.indication(instrument).price;
-        if !self.lower_market_buys(instrument, &buys, first) {
+        if !self.lower_market_buys(instrument, buys, first) {
             return;
         }
         let lower_anew = |model: &mut Model, price| {
             buys.iter().for_each(|id| model.order_mut(*id).unfunded = 0);
-            model.lower_market_buys(instrument, &buys, Price(price));
+            model.lower_market_buys(instrument, buys, Price(price));
             model.indication(instrument).price.0
         };
         let mut prices = 0..first.0;
@@ -42,7 +51,7 @@ impl Model {
             }
         }
         lower_anew(self, prices.end);
-        while self.lower_market_buys(instrument, &buys, self.indication(instrument).price) {}
+        while self.lower_market_buys(instrument, buys, self.indication(instrument).price) {}
     }
 
     /// Step 2. Returns whether it has lowered any.

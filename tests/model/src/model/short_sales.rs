@@ -1,4 +1,4 @@
-//! Loans, margin, borrow fees and buy-ins. (§51 to §55, §57 to §59)
+//! Loans, margin, borrow fees and buy-ins. (§51 to §55, §57 and §58)
 
 use super::*;
 use protocol::RejectReason::*;
@@ -28,8 +28,12 @@ fn value_of(shares: i128, price: Price) -> i128 {
     shares.signum() * notional(price, Quantity(counted as u64)).0
 }
 
-fn groups_of(side: Side) -> [(Side, u8); 3] {
+pub(super) fn groups_of(side: Side) -> [(Side, u8); 3] {
     [0, 1, 2].map(|number| (side, number))
+}
+
+pub(super) fn total_remaining(orders: &[&Order]) -> i128 {
+    orders.iter().map(|order| i128::from(order.remaining())).sum()
 }
 
 fn all_groups() -> Vec<(Side, u8)> {
@@ -98,7 +102,8 @@ impl Model {
             };
             let kept =
                 if recall.quantity.is_zero() { 0 } else { allowed - i128::from(recall.quantity.0) };
-            self.withdraw_orders(account, instrument, &groups_of(Side::Sell), CloseReason::Recall);
+            let sales = groups_of(Side::Sell);
+            self.withdraw_orders(account, instrument, &sales, 0, CloseReason::Recall);
             self.demand_buy_in(account, instrument, kept.max(0), BuyInCause::Recall);
         }
         Ok(())
@@ -204,30 +209,15 @@ impl Model {
             Occasion::Entry => {
                 kind == OrderKind::Market && order.location != OrderLocation::Collected
             }
-            Occasion::Trigger => !kind.is_limit(),
+            Occasion::Trigger => !kind.is_limit() || self.rules >= 22,
         };
         let total = if trades_now { quantity } else { quantity + open };
         let reduces = if self.rules < 22 {
             quantity <= closable && (trades_now || open <= closable)
+        } else if trades_now || kind == OrderKind::Market {
+            total <= 2 * closable
         } else {
-            let closable = closable.max(0);
-            let of_side = others.iter().filter(|other| other.request.side == side);
-            let sum = |orders: &mut dyn Iterator<Item = &&Order>| -> i128 {
-                orders.map(|other| i128::from(other.remaining())).sum()
-            };
-            let at_market =
-                sum(&mut of_side.clone().filter(|other| other.request.kind == OrderKind::Market));
-            let is_exit = |other: &Order| {
-                let group = self.order_group(other);
-                sum(&mut others.iter().filter(|own| self.order_group(own) == group)) <= closable
-            };
-            let mut adding = of_side.clone().filter(|other| !(trades_now && is_exit(other)));
-            let fits_reversal = quantity + sum(&mut adding) <= 2 * closable;
-            if total <= closable {
-                trades_now || at_market <= closable || fits_reversal
-            } else {
-                (trades_now || kind == OrderKind::Market) && fits_reversal
-            }
+            total <= closable
         };
         if side == Side::Buy {
             let may_borrow = if self.rules < 22 { total <= closable.max(0) } else { reduces };
@@ -294,17 +284,20 @@ impl Model {
     // Margin. (§53)
 
     /// An order's side, and the number of its group.
-    fn order_group(&self, order: &Order) -> (Side, u8) {
+    pub(super) fn order_group(&self, order: &Order) -> (Side, u8) {
+        let list = self.lists.get(&order.list);
+        let is_paired = order.is_paired || list.is_some_and(|list| list.stage == Stage::Pair);
+        let is_in_book = matches!(order.location, OrderLocation::Resting(_));
         let number = match order.request.kind {
+            _ if is_paired || is_in_book => 0,
             OrderKind::StopLoss | OrderKind::StopLossLimit if self.rules >= 22 => 1,
-            _ if order.is_paired && self.rules >= 22 => 1,
             OrderKind::Market if self.rules >= 22 => 2,
             _ => 0,
         };
         (order.request.side, number)
     }
 
-    fn closable(&self, account: AccountId, stock: InstrumentId, side: Side) -> i128 {
+    pub(super) fn closable(&self, account: AccountId, stock: InstrumentId, side: Side) -> i128 {
         let position = self.net(account, self.instrument(stock).base);
         (if side == Side::Buy { -position } else { position }).max(0)
     }
@@ -328,7 +321,12 @@ impl Model {
         sum + mul_div(shares_at_last, last.0.into(), SCALE.into())
     }
 
-    fn counted_orders(&self, account: AccountId, stock: InstrumentId, but: OrderId) -> Vec<&Order> {
+    pub(super) fn counted_orders(
+        &self,
+        account: AccountId,
+        stock: InstrumentId,
+        but: OrderId,
+    ) -> Vec<&Order> {
         let mut orders = self.open_orders(account, Some(stock));
         orders.retain(|order| {
             let pair = self.lists.get(&order.list).filter(|list| list.stage == Stage::Pair);
@@ -359,8 +357,29 @@ impl Model {
         if order.request.side == Side::Sell { own.max(last) } else { own }
     }
 
+    /// `joined` names a stock and side whose market orders count in one group with the other orders.
+    pub(super) fn lacks_margin(
+        &self,
+        account: AccountId,
+        currency: AssetId,
+        joined: Option<(InstrumentId, Side)>,
+    ) -> bool {
+        let margin = self.joined_margin(account, currency, None, joined);
+        margin.equity < part_of(margin.exposure, self.short_sales.rates.initial)
+    }
+
     /// `new` counts in place of an open order of its id.
     fn margin(&self, account: AccountId, currency: AssetId, new: Option<&Order>) -> Margin {
+        self.joined_margin(account, currency, new, None)
+    }
+
+    fn joined_margin(
+        &self,
+        account: AccountId,
+        currency: AssetId,
+        new: Option<&Order>,
+        joined: Option<(InstrumentId, Side)>,
+    ) -> Margin {
         let mut margin = Margin { equity: self.net(account, currency), ..Margin::default() };
         for stock in self.stocks().into_iter().filter(|stock| stock.quote == currency) {
             let position = self.net(account, stock.base);
@@ -377,13 +396,19 @@ impl Model {
                 let closable = self.closable(account, stock.id, side);
                 let closed = if closable > 0 { value.abs() } else { 0 };
                 let mut sum = value.abs() - closed;
-                for number in 0..3 {
-                    let mut group = orders.clone();
-                    group.retain(|order| self.order_group(order) == (side, number));
-                    let quantity: i128 =
-                        group.iter().map(|order| i128::from(order.remaining())).sum();
+                let is_joined = joined == Some((stock.id, side));
+                let sets: &[&[u8]] = if is_joined { &[&[0, 2], &[1]] } else { &[&[0], &[1], &[2]] };
+                for numbers in sets {
+                    let mut quantity = 0;
+                    let mut notional = 0;
+                    for &number in *numbers {
+                        let mut group = orders.clone();
+                        group.retain(|order| self.order_group(order) == (side, number));
+                        quantity += total_remaining(&group);
+                        notional += self.group_notional(&group, last, replaced);
+                    }
                     if quantity > closable {
-                        sum += (self.group_notional(&group, last, replaced) - closed).max(0);
+                        sum += (notional - closed).max(0);
                     }
                 }
                 exposure = exposure.max(sum);
@@ -516,7 +541,7 @@ impl Model {
         }
         self.emit(call);
         for stock in self.stocks_in(asset) {
-            self.withdraw_orders(account, stock, &all_groups(), CloseReason::MarginCall);
+            self.withdraw_orders(account, stock, &all_groups(), 0, CloseReason::MarginCall);
             if self.rules < 22 {
                 self.demand_buy_in(account, stock, 0, BuyInCause::MarginCall);
             }
@@ -573,7 +598,7 @@ impl Model {
             return false;
         }
         let is_smaller = self.closable(account, instrument, side) < closable;
-        self.withdraw_orders(account, instrument, &all_groups(), CloseReason::MarginCall);
+        self.withdraw_orders(account, instrument, &all_groups(), 0, CloseReason::MarginCall);
         self.run_triggers();
         is_smaller
     }
@@ -594,11 +619,12 @@ impl Model {
         true
     }
 
-    fn withdraw_orders(
+    pub(super) fn withdraw_orders(
         &mut self,
         account: AccountId,
         stock: InstrumentId,
         groups: &[(Side, u8)],
+        taken: i128,
         reason: CloseReason,
     ) {
         let mut orders = if self.rules >= 22 {
@@ -608,11 +634,15 @@ impl Model {
         };
         let is_buy_in = |id| self.short_sales.buy_ins.values().any(|buy_in| buy_in.order == id);
         orders.retain(|order| groups.contains(&self.order_group(order)) && !is_buy_in(order.id));
+        if self.rules >= 22 {
+            let stops = [OrderKind::StopLoss, OrderKind::StopLossLimit];
+            orders.sort_by_key(|order| (!stops.contains(&order.request.kind), order.id));
+        }
         let lot = i128::from(self.lot_size(stock));
         let mut kept: BTreeMap<(Side, u8), i128> = BTreeMap::new();
         for id in Vec::from_iter(orders.iter().map(|order| order.id)) {
             let Some(order) = self.orders.get(&id).cloned() else { continue };
-            let kept = kept.entry(self.order_group(&order)).or_default();
+            let kept = kept.entry(self.order_group(&order)).or_insert(taken);
             let room = self.closable(account, stock, order.request.side) - *kept;
             let whole_lots = room / lot * lot;
             if self.rules >= 22 && i128::from(order.remaining()) <= room {
@@ -624,48 +654,6 @@ impl Model {
             } else {
                 self.expire(id, OrderStatus::Expired, reason);
             }
-        }
-    }
-
-    // Leftover exits. (§59)
-
-    /// Runs before the fill is settled.
-    pub(super) fn note_closing_fill(&mut self, order: &Order) {
-        let OrderRequest { account, instrument, side, .. } = order.request;
-        if self.rules < 22 || !self.may_sell_short(account) || !self.is_stock(instrument) {
-            return;
-        }
-        let closable = self.closable(account, instrument, side);
-        let is_buy_in = self.short_sales.buy_ins.values().any(|buy_in| buy_in.order == order.id);
-        if closable > 0 {
-            let fills = self.short_sales.closed.entry((account, instrument, side));
-            let (_, has_buy_in) = fills.or_insert((closable, false));
-            *has_buy_in |= is_buy_in;
-        }
-    }
-
-    pub(super) fn withdraw_leftovers(&mut self) {
-        for (key, (before, has_buy_in)) in std::mem::take(&mut self.short_sales.closed) {
-            let (account, stock, side) = key;
-            let currency = self.instrument(stock).quote;
-            let margin = self.margin(account, currency, None);
-            let reason = if self.short_sales.calls.contains(&(account, currency)) {
-                CloseReason::MarginCall
-            } else if has_buy_in {
-                CloseReason::Recall
-            } else if margin.equity < part_of(margin.exposure, self.short_sales.rates.initial) {
-                CloseReason::ReduceOnly
-            } else {
-                continue;
-            };
-            let orders = self.counted_orders(account, stock, OrderId::NONE);
-            let mut groups = groups_of(side).to_vec();
-            groups.retain(|group| {
-                let own = orders.iter().filter(|order| self.order_group(order) == *group);
-                let quantity: i128 = own.map(|order| i128::from(order.remaining())).sum();
-                self.closable(account, stock, side) < quantity && quantity <= before
-            });
-            self.withdraw_orders(account, stock, &groups, reason);
         }
     }
 

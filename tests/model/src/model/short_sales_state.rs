@@ -16,10 +16,19 @@ pub(super) struct ShortSales {
     pub(super) calls: BTreeSet<(AccountId, AssetId)>,
     /// The accounts and currencies whose maintenance margin this command has to check.
     pub(super) to_check: BTreeSet<(AccountId, AssetId)>,
-    /// The fills that have closed shares: what was closable before the first, and whether one was a buy-in's.
-    pub(super) closed: BTreeMap<(AccountId, InstrumentId, Side), (i128, bool)>,
+    pub(super) closed: BTreeMap<(AccountId, InstrumentId, Side), Closing>,
     /// Set while a revert places an order again.
     pub(super) is_restoring: bool,
+}
+
+/// The fills that have closed shares.
+#[derive(Clone, Copy)]
+pub(super) struct Closing {
+    /// Before the first of them.
+    pub(super) closable: i128,
+    pub(super) has_buy_in: bool,
+    /// All were of limit orders that may rest.
+    pub(super) spares_others: bool,
 }
 
 /// When an order asks for funds.

@@ -349,9 +349,8 @@ impl Model {
             instrument.published_indication = Indication::NONE;
         } else if [Trading, Closed].contains(&status) && instrument.collecting && !day.needs_auction
         {
-            let Indication { price, quantity, .. } = self.indication(id);
-            self.uncross(id);
-            if was_final && quantity > 0 {
+            let price = self.uncross(id);
+            if was_final && !price.is_zero() {
                 self.set_day(id, Some(TradingDay { close: price, ..self.day(id) }));
             }
         }

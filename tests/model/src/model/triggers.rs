@@ -74,14 +74,18 @@ impl Model {
         self.emit(OrderTriggered { order: id, account, instrument, execution });
         self.expire_other_of_pair(id);
         self.order_mut(id).location = OrderLocation::Running;
+        self.note_closing_fill(&self.order(id).clone());
         if !kind.is_limit() && side == Side::Buy {
             // It held nothing while it waited.
-            let order = self.order(id).clone();
-            let needed = order.with_commission(self.dry_run(&order).quote);
-            let Ok(loan) = self.check_need(&order, needed, Occasion::Trigger) else {
+            let check = |model: &Model| {
+                let order = model.order(id);
+                let needed = order.with_commission(model.dry_run(order).quote);
+                model.check_need(order, needed, Occasion::Trigger)
+            };
+            let Ok(loan) = self.fund_triggered(id, check) else {
                 return self.expire(id, OrderStatus::Rejected, CloseReason::InsufficientBalance);
             };
-            self.lend_to(&order, loan);
+            self.lend_to(&self.order(id).clone(), loan);
         }
         if self.order(id).terms.peg == PegPrice::None || self.peg_triggered(id) {
             self.run(id);
@@ -95,7 +99,6 @@ impl Model {
         let found = self.peg_price(&order);
         if let Some(price) = found {
             order.pegged_price = price;
-            self.order_mut(id).pegged_price = price;
             self.emit(OrderPegged { order: id, account, instrument, price });
         }
         let checked = match found {
@@ -107,10 +110,16 @@ impl Model {
             self.expire(id, OrderStatus::Rejected, CloseReason::Refused);
             return false;
         }
-        let Ok(loan) = self.check_need(&order, order.need() - order.held, Occasion::Trigger) else {
+        let pegged_price = order.pegged_price;
+        let check = |model: &Model| {
+            let order = Order { pegged_price, ..model.order(id).clone() };
+            model.check_need(&order, order.need() - order.held, Occasion::Trigger)
+        };
+        let Ok(loan) = self.fund_triggered(id, check) else {
             self.expire(id, OrderStatus::Rejected, CloseReason::InsufficientBalance);
             return false;
         };
+        self.order_mut(id).pegged_price = pegged_price;
         self.lend_to(&order, loan);
         self.update_hold_and_emit(id);
         true

@@ -1,0 +1,103 @@
+//! Stops and targets that have lost their position. (§59)
+
+use super::short_sales::{groups_of, total_remaining};
+use super::short_sales_state::Closing;
+use super::*;
+
+impl Model {
+    fn has_leftover_rules(&self, account: AccountId, stock: InstrumentId) -> bool {
+        self.rules >= 22 && self.may_sell_short(account) && self.is_stock(stock)
+    }
+
+    /// Runs before the fill is settled, or the triggered order runs.
+    pub(super) fn note_closing_fill(&mut self, order: &Order) {
+        let OrderRequest { account, instrument, side, kind, time_in_force, .. } = order.request;
+        if !self.has_leftover_rules(account, instrument) {
+            return;
+        }
+        let closable = self.closable(account, instrument, side);
+        let is_buy_in = self.short_sales.buy_ins.values().any(|buy_in| buy_in.order == order.id);
+        let is_resting_limit = matches!(kind, OrderKind::Limit | OrderKind::LimitMaker)
+            && !matches!(time_in_force, TimeInForce::Ioc | TimeInForce::Fok);
+        if closable > 0 {
+            let first = Closing { closable, has_buy_in: false, spares_others: true };
+            let fills = self.short_sales.closed.entry((account, instrument, side)).or_insert(first);
+            fills.has_buy_in |= is_buy_in;
+            fills.spares_others &= is_resting_limit;
+        }
+    }
+
+    pub(super) fn withdraw_leftovers(&mut self) {
+        for ((account, stock, side), fills) in std::mem::take(&mut self.short_sales.closed) {
+            let currency = self.instrument(stock).quote;
+            let is_called = self.short_sales.calls.contains(&(account, currency));
+            let takes_all = is_called || self.lacks_margin(account, currency, None);
+            let reason = if is_called {
+                CloseReason::MarginCall
+            } else if fills.has_buy_in {
+                CloseReason::Recall
+            } else if takes_all {
+                CloseReason::ReduceOnly
+            } else {
+                continue;
+            };
+            let mut groups = groups_of(side).to_vec();
+            groups.retain(|group| {
+                let mut orders = self.counted_orders(account, stock, OrderId::NONE);
+                orders.retain(|order| self.order_group(order) == *group);
+                let quantity = total_remaining(&orders);
+                quantity > self.closable(account, stock, side)
+                    && !(fills.spares_others && *group == (side, 0))
+                    && (takes_all || quantity <= fills.closable)
+            });
+            self.withdraw_orders(account, stock, &groups, 0, reason);
+        }
+    }
+
+    /// Returns whether it has changed an order.
+    pub(super) fn withdraw_before_uncross(&mut self, stock: InstrumentId) -> bool {
+        let Indication { price, quantity, .. } = self.indication(stock);
+        let is_collected = |order: &&Order| order.location == OrderLocation::Collected;
+        let collected = self.on_instrument(stock).filter(is_collected);
+        let sides: BTreeSet<(AccountId, Side)> =
+            collected.map(|order| (order.request.account, order.request.side)).collect();
+        let events_before = self.events.len();
+        for (account, side) in sides {
+            if quantity == 0 || !self.has_leftover_rules(account, stock) {
+                continue;
+            }
+            let mut at_market = self.open_orders(account, Some(stock));
+            at_market.retain(|order| order.request.side == side && is_collected(order));
+            let taken = total_remaining(&at_market);
+            let mut at_limit = self.book(stock, side);
+            at_limit.retain(|order| order.request.account == account && order.crosses(price));
+            let closable = self.closable(account, stock, side);
+            let opens = closable > 0
+                && !at_limit.is_empty()
+                && taken + total_remaining(&at_limit) > closable;
+            let currency = self.instrument(stock).quote;
+            if opens && self.lacks_margin(account, currency, Some((stock, side))) {
+                self.withdraw_orders(account, stock, &[(side, 0)], taken, CloseReason::ReduceOnly);
+            }
+        }
+        self.events.len() > events_before
+    }
+
+    /// Returns the loan of a triggered order, which is amended to the short position if it cannot be paid otherwise.
+    pub(super) fn fund_triggered(
+        &mut self,
+        id: OrderId,
+        check: impl Fn(&Model) -> Result<i128, RejectReason>,
+    ) -> Result<i128, RejectReason> {
+        let order = self.order(id).clone();
+        let OrderRequest { account, instrument, client_order_id, .. } = order.request;
+        if check(self).is_err() && self.has_leftover_rules(account, instrument) {
+            let lot = i128::from(self.lot_size(instrument));
+            let cover = self.closable(account, instrument, Side::Buy) / lot * lot;
+            if (1..order.remaining().into()).contains(&cover) {
+                self.amend_with_pair(id, Quantity(cover as u64), client_order_id);
+            }
+        }
+        check(self)
+    }
+}
