@@ -5,7 +5,8 @@ use std::path::Path;
 
 use anyhow::{Result, ensure};
 use node::offline::Folder;
-use protocol::event::{AccountDefined, AssetDefined, CommandBegan, InstrumentDefined};
+use protocol::event::CommandBegan;
+use protocol::names::Names;
 use protocol::{Event, RecordView, Records, Stamp};
 use store::Reader;
 use store::reader::ReadFrom;
@@ -50,10 +51,7 @@ impl Events {
             if view.is::<CommandBegan>() {
                 self.began = Some(view.decode()?);
             }
-            let has_name = view.is::<AssetDefined>()
-                || view.is::<InstrumentDefined>()
-                || view.is::<AccountDefined>();
-            if has_name {
+            if Names::KINDS.contains(&view.kind) {
                 self.story.line(&Event::decode(&view)?);
             }
         }

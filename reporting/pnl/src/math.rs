@@ -39,29 +39,13 @@ pub fn mul_div(a: i128, b: i128, divisor: i128) -> i128 {
     if divisor <= 0 {
         return 0;
     }
-    if let Some(product) = a.checked_mul(b) {
-        return (product / divisor).clamp(-LIMIT, LIMIT);
-    }
-    let size = wide_mul_div(a.unsigned_abs(), b.unsigned_abs(), divisor.unsigned_abs());
-    size.min(LIMIT.unsigned_abs()).cast_signed() * a.signum() * b.signum()
+    protocol::futures::mul_div(a, b, divisor).clamp(-LIMIT, LIMIT)
 }
 
 /// The mean of an earlier and a later time, each with its weight.
 pub(crate) fn mean_time((earlier, held): (Stamp, i128), (later, added): (Stamp, i128)) -> Stamp {
     let span = later.0.saturating_sub(earlier.0);
     Stamp(later.0 - mul_div(span.into(), held.max(0), held.max(0) + added.max(1)) as u64)
-}
-
-/// Long multiplication, one bit of `b` at a time, which keeps the remainder below the divisor.
-fn wide_mul_div(a: u128, b: u128, divisor: u128) -> u128 {
-    let add = |(quotient, rest): (u128, u128), (more, more_rest): (u128, u128)| {
-        let rest = rest + more_rest;
-        (quotient.saturating_add(more).saturating_add(rest / divisor), rest % divisor)
-    };
-    let a = (a / divisor, a % divisor);
-    let next =
-        |sum, bit: u32| if (b >> bit) & 1 == 1 { add(add(sum, sum), a) } else { add(sum, sum) };
-    (0..u128::BITS).rev().fold((0, 0), next).0
 }
 
 #[cfg(test)]

@@ -110,7 +110,7 @@ impl StoryParser {
             envelope: ENVELOPE,
             account: self.account(words.next("an account")?)?,
             instrument: self.next_instrument(words, FIRST)?,
-            quantity: Quantity(parse_units(words.next("a quantity")?)?),
+            quantity: Quantity(parse_decimal(words.next("a quantity")?)?),
             position_side: position_side(words)?,
             price: price(words, "price")?,
         }))
@@ -247,7 +247,7 @@ impl StoryParser {
             instrument: self.next_instrument(words, FIRST)?,
             order: next_order(words)?,
             side: next_word(words)?,
-            quantity: Quantity(parse_units(words.next("a quantity")?)?),
+            quantity: Quantity(parse_decimal(words.next("a quantity")?)?),
             price: Price(key_units(words, "@")?),
         };
         Ok(command.into())
@@ -265,7 +265,7 @@ impl StoryParser {
             kind: next_word(words)?,
             side: next_word(words)?,
             instrument: self.next_instrument(words, FIRST)?,
-            quantity: Quantity(parse_units(words.next("a quantity")?)?),
+            quantity: Quantity(parse_decimal(words.next("a quantity")?)?),
             price: Price(if words.peek() == "@" { key_units(words, "@")? } else { 0 }),
             trigger_price: price(words, "trigger")?,
             callback_rate: number(words, "callback", 0)?,
@@ -319,11 +319,6 @@ fn next_amount(words: &mut Words<'_>) -> ParseResult<Amount> {
 
 fn position_side(words: &mut Words<'_>) -> ParseResult<PositionSide> {
     words.option("position").map_or(Ok(PositionSide::Both), parse_word)
-}
-
-/// Parses a decimal into units of 10^-8.
-fn parse_decimal<N: TryFrom<i128>>(text: &str) -> ParseResult<N> {
-    N::try_from(parse_signed(text)?).map_err(|_| format!("`{text}` does not fit"))
 }
 
 fn decimal<N: TryFrom<i128>>(words: &mut Words<'_>, key: &str) -> ParseResult<Option<N>> {

@@ -82,7 +82,7 @@ fn parse_update(
             break;
         }
         let (is_trade, side) = (words.take("traded"), next_word(words)?);
-        let quantity = Quantity(parse_units(words.next("a quantity")?)?);
+        let quantity = Quantity(parse_decimal(words.next("a quantity")?)?);
         let (price, order) = (Price(key_units(words, "@")?), key_number(words, "order", 0)?);
         *change = SourceChange { is_trade, side, price, order, quantity };
     }
@@ -103,7 +103,7 @@ fn parse_points(instrument: InstrumentId, words: &mut Words<'_>) -> ParseResult<
             break;
         }
         let (is_trade, taker) = (words.take("traded"), next_word(words)?);
-        let quantity = Quantity(parse_units(words.next("a quantity")?)?);
+        let quantity = Quantity(parse_decimal(words.next("a quantity")?)?);
         let (price, stamp) = (Price(key_units(words, "@")?), Stamp(key_number(words, "time", 0)?));
         *point = SourcePoint { stamp, price, quantity, taker, is_trade, is_continuous };
     }
@@ -113,7 +113,7 @@ fn parse_points(instrument: InstrumentId, words: &mut Words<'_>) -> ParseResult<
 
 pub(super) fn parse_clock(action: ClockAction, words: &mut Words<'_>) -> ParseResult<Command> {
     words.next("an action")?;
-    let speed = option(words, "speed", |it| parse_units(it).ok(), 0)?;
+    let speed = option(words, "speed", |it| parse_decimal(it).ok(), 0)?;
     let until = Stamp(key_number(words, "until", Stamp::NEVER.0)?);
     Ok(MoveClock { envelope: ENVELOPE, movement: ClockMove { action, speed, until } }.into())
 }

@@ -151,10 +151,10 @@ impl StoryParser {
     fn parse_time_line(&mut self, words: &mut Words<'_>) -> ParseResult<()> {
         let time = words.next("a time")?;
         let now = self.now.0.wrapping_add(self.advance_ns);
-        let then = match parse_date(time) {
-            Some(midnight) => {
+        let then = match parse_day(time).ok() {
+            Some(day) => {
                 let second = parse_second(words.next("a time of day")?)?;
-                midnight.checked_add(u64::from(second) * SECOND_NS)
+                (u64::from(day) * DAY_NS).checked_add(u64::from(second) * SECOND_NS)
             }
             None if time.contains(':') => now.checked_add(until(now, parse_second(time)?)),
             None => u64::try_from(parse_time(time)?).ok().and_then(|it| now.checked_add(it)),
@@ -598,9 +598,9 @@ impl StoryParser {
             true => QuantityUnit::Quote,
             false => QuantityUnit::Base,
         };
-        let quantity = Quantity(parse_units(words.next("a quantity")?)?);
-        let price = if words.take("@") { parse_units(words.next("a price")?)? } else { 0 };
-        let stop = if words.take("stop") { parse_units(words.next("a price")?)? } else { 0 };
+        let quantity = Quantity(parse_decimal(words.next("a quantity")?)?);
+        let price = if words.take("@") { parse_decimal(words.next("a price")?)? } else { 0 };
+        let stop = if words.take("stop") { parse_decimal(words.next("a price")?)? } else { 0 };
         let request = OrderRequest {
             account,
             instrument,
@@ -648,7 +648,7 @@ impl StoryParser {
 fn parse_terms(words: &mut Words<'_>) -> ParseResult<OrderTerms> {
     let mut terms = OrderTerms::NONE;
     if let Some(iceberg) = words.option("iceberg") {
-        terms.iceberg = Quantity(parse_units(iceberg)?);
+        terms.iceberg = Quantity(parse_decimal(iceberg)?);
     }
     if let Some(delta) = words.option("trailing") {
         terms.trailing_delta = parse_number(delta)?;
@@ -725,7 +725,7 @@ mod tests {
             ("account:1 buy 5 @", "the line ends before a price"),
             ("account:1 buy 5 @ 1 quickly", "`quickly` is not understood here"),
             ("account:1 buy five", "`five` is not a decimal number"),
-            ("time 5", "`5` is not a time such as +60s"),
+            ("time 5", "`5` is not a time that fits here, such as 60s"),
             ("kill venue", "the line ends before on or off"),
             ("account:1 buy 1 peg=best", "peg=best: primary or market"),
             ("calendar BTCUSDT daily 9 TRADING", "`9` is not a time of day such as 09:30:00"),

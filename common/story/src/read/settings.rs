@@ -21,7 +21,7 @@ pub(super) fn parse_risk(words: &mut Words<'_>) -> ParseResult<RiskLimits> {
             "notional" => limits.order_notional_max = Amount(parse_signed(value)?),
             "orders" => limits.open_orders_max = parse_number(value)?,
             "day" => limits.day_quantity_max = Amount(parse_signed(value)?),
-            "collar" => limits.collar = parse_units(value)?,
+            "collar" => limits.collar = parse_decimal(value)?,
             _ => return Err(format!("`{key}` is not a risk limit")),
         }
     }
@@ -39,8 +39,8 @@ pub(super) fn parse_trading_rules(words: &mut Words<'_>) -> ParseResult<TradingR
                 (rules.bid_limit_down, rules.bid_limit_up, _) = parse_grid(bid)?;
                 (rules.ask_limit_down, rules.ask_limit_up, _) = parse_grid(ask)?;
             }
-            "reference" => rules.external_reference = Price(parse_units(value)?),
-            "band" => rules.volatility_band = parse_units(value)?,
+            "reference" => rules.external_reference = Price(parse_decimal(value)?),
+            "band" => rules.volatility_band = parse_decimal(value)?,
             "over" => rules.volatility_minutes = parse_number(value)?,
             "auction" => {
                 rules.volatility_auction_s = parse_duration(value, Duration::from_secs(1))?
@@ -81,7 +81,8 @@ pub(super) fn parse_trading_calendar(words: &mut Words<'_>) -> ParseResult<Tradi
     calendar.offsets[0].minutes = key_number(words, "offset", 0)?;
     let mut offsets = calendar.offsets[1..].iter_mut();
     while words.take("from") {
-        let from = next_day(words)? * 86_400 + u64::from(parse_second(words.next("a time")?)?);
+        let from =
+            u64::from(next_day(words)?) * 86_400 + u64::from(parse_second(words.next("a time")?)?);
         let offset = offsets.next().ok_or("too many offsets")?;
         offset.from = u32::try_from(from).map_err(|_| "the date is too late")?;
         offset.minutes = key_number(words, "offset", 0)?;
@@ -100,14 +101,6 @@ pub(super) fn parse_trading_calendar(words: &mut Words<'_>) -> ParseResult<Tradi
     }
     calendar.entries = parse_calendar(words)?;
     Ok(calendar)
-}
-
-/// Returns the days since 1970.
-fn next_day(words: &mut Words<'_>) -> ParseResult<u64> {
-    let text = words.next("a date")?;
-    let midnight =
-        parse_date(text).ok_or_else(|| format!("`{text}` is not a date such as 2027-01-31"))?;
-    Ok(midnight / SECOND_NS / 86_400)
 }
 
 pub(super) fn next_switch(words: &mut Words<'_>) -> ParseResult<bool> {
@@ -221,7 +214,7 @@ pub(super) fn parse_setting(
             definition.allowed_stp_modes = parse_set(value, &all)? as u16;
         }
         "default_stp" => definition.default_stp_mode = parse_word(value)?,
-        "reference" => definition.reference_price = Price(parse_units(value)?),
+        "reference" => definition.reference_price = Price(parse_decimal(value)?),
         "precision" => definition.base_precision = parse_number(value)?,
         "quote_precision" => definition.quote_precision = parse_number(value)?,
         "base_commission_precision" => definition.base_commission_precision = parse_number(value)?,
@@ -239,7 +232,7 @@ pub(super) fn parse_setting(
             filters.present |= filter::PRICE;
         }
         "tick" => {
-            filters.price.tick = Price(parse_units(value)?);
+            filters.price.tick = Price(parse_decimal(value)?);
             filters.present |= filter::PRICE;
         }
         "lot" => {
@@ -247,7 +240,7 @@ pub(super) fn parse_setting(
             filters.present |= filter::LOT_SIZE;
         }
         "step" => {
-            filters.lot_size.step = Quantity(parse_units(value)?);
+            filters.lot_size.step = Quantity(parse_decimal(value)?);
             filters.present |= filter::LOT_SIZE;
         }
         "market_lot" => {
@@ -329,7 +322,7 @@ pub(super) fn parse_setting(
 pub(super) fn parse_grid(text: &str) -> ParseResult<(u64, u64, u64)> {
     let (bounds, step) = text.split_once('/').unwrap_or((text, ""));
     let (min, max) = bounds.split_once("..").ok_or("MIN..MAX")?;
-    let number = |text: &str| if text.is_empty() { Ok(0) } else { parse_units(text) };
+    let number = |text: &str| if text.is_empty() { Ok(0) } else { parse_decimal(text) };
     Ok((number(min)?, number(max)?, number(step)?))
 }
 

@@ -32,7 +32,7 @@ pub(super) fn parse_lending(words: &mut Words<'_>) -> ParseResult<Command> {
         let symbol = next_name(words)?;
         let mut terms = LendingTerms { fee_rate: key_rate(words, "fee")?, ..Default::default() };
         if words.take("borrowable") {
-            terms.borrowable = Quantity(parse_units(words.next("a quantity")?)?);
+            terms.borrowable = Quantity(parse_decimal(words.next("a quantity")?)?);
         }
         return Ok(SetLendingTerms { envelope, symbol, terms }.into());
     }
@@ -40,7 +40,7 @@ pub(super) fn parse_lending(words: &mut Words<'_>) -> ParseResult<Command> {
         let symbol = next_name(words)?;
         words.take("from");
         let account = next_name(words)?;
-        let quantity = Quantity(parse_units(words.next("a quantity")?)?);
+        let quantity = Quantity(parse_decimal(words.next("a quantity")?)?);
         return Ok(RecallShares { envelope, symbol, account, quantity }.into());
     }
     if words.take("check") {

@@ -25,9 +25,7 @@ pub(super) fn parse_day_line(words: &mut Words<'_>) -> ParseResult<Command> {
     let envelope = Envelope::INTERNAL;
     if words.take("end") {
         let symbol = name_or(words, "all")?;
-        return Ok(
-            EndTradingDay { envelope, symbol, date: parse_day(words.next("a date")?)? }.into()
-        );
+        return Ok(EndTradingDay { envelope, symbol, date: next_day(words)? }.into());
     }
     if words.take("phase") {
         return Ok(
@@ -39,7 +37,7 @@ pub(super) fn parse_day_line(words: &mut Words<'_>) -> ParseResult<Command> {
     }
     if words.take("close") {
         let symbol = next_name(words)?;
-        let price = Price(parse_units(words.next("a price")?)?);
+        let price = Price(parse_decimal(words.next("a price")?)?);
         return Ok(SetLastClose { envelope, symbol, price }.into());
     }
     let price_limit = key_rate(words, "limit")?;
@@ -73,12 +71,7 @@ pub(super) fn take_conditions(
     words: &mut Words<'_>,
 ) -> ParseResult<Option<(Price, TimeInForce, OrderDetails)>> {
     let Some(details) = take_details(words)? else { return Ok(None) };
-    let stop_price = Price(words.option("stop").map_or(Ok(0), parse_units)?);
+    let stop_price = Price(words.option("stop").map_or(Ok(0), parse_decimal)?);
     let time_in_force = words.option("lasts").map_or(Ok(TimeInForce::Gtc), parse_word)?;
     Ok(Some((stop_price, time_in_force, details)))
-}
-
-fn parse_day(text: &str) -> ParseResult<u32> {
-    let midnight = parse_date(text).ok_or_else(|| format!("`{text}` is no date"))?;
-    Ok((midnight / DAY_NS) as u32)
 }

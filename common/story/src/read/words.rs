@@ -7,7 +7,6 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use crate::words::*;
-use protocol::date::parse_day;
 
 /// A parsed value, or a message that says what is wrong with the line.
 pub(super) type ParseResult<T> = Result<T, String>;
@@ -168,7 +167,7 @@ pub(super) fn key_number<N: std::str::FromStr>(
 
 pub(super) fn key_units(words: &mut Words<'_>, key: &str) -> ParseResult<u64> {
     match words.take(key) {
-        true => parse_units(words.next("a number")?),
+        true => parse_decimal(words.next("a number")?),
         false => Err(format!("`{key}` is missing")),
     }
 }
@@ -199,9 +198,8 @@ pub(super) fn next_permissions(
 }
 
 /// Parses a decimal into units of 10^-8, including values too large for a valid command.
-pub(super) fn parse_units(text: &str) -> ParseResult<u64> {
-    let units = parse_signed(text)?;
-    u64::try_from(units).map_err(|_| format!("`{text}` does not fit"))
+pub(super) fn parse_decimal<N: TryFrom<i128>>(text: &str) -> ParseResult<N> {
+    N::try_from(parse_signed(text)?).map_err(|_| format!("`{text}` does not fit"))
 }
 
 pub(super) fn parse_signed(text: &str) -> ParseResult<i128> {
@@ -229,7 +227,12 @@ pub(super) fn parse_duration<N: TryFrom<u64>>(text: &str, unit: Duration) -> Par
     count.ok_or_else(|| format!("`{text}` is not a time that fits here, such as 60s"))
 }
 
-/// `YYYY-MM-DD`: the stamp of its midnight.
-pub(super) fn parse_date(text: &str) -> Option<u64> {
-    parse_day(text)?.checked_mul(DAY_NS)
+/// `YYYY-MM-DD` as days since 1970. It must be within the range of log time.
+pub(super) fn parse_day(text: &str) -> ParseResult<u32> {
+    let day = date::parse_day(text).filter(|day| day.checked_mul(DAY_NS).is_some());
+    day.map(|day| day as u32).ok_or_else(|| format!("`{text}` is not a date such as 2027-01-31"))
+}
+
+pub(super) fn next_day(words: &mut Words<'_>) -> ParseResult<u32> {
+    parse_day(words.next("a date")?)
 }

@@ -5,10 +5,9 @@ use protocol::*;
 use protocol::{DAY_NS, hex};
 
 use super::Story;
-use super::settings::write_second;
 use super::wording::Form;
 use crate::{Numbering, Step, StoryParser};
-use protocol::date::date;
+use protocol::date::second_text;
 
 /// Units of time, the longest first.
 const TIMES: &[(u64, &str)] =
@@ -84,10 +83,7 @@ fn times(now: Stamp, advance_ns: u64) -> Vec<String> {
     let mut rest = advance_ns;
     if advance_ns >= DAY_NS {
         let then = now.0.wrapping_add(advance_ns);
-        let (year, month, day) = date(then / DAY_NS);
-        let mut line = format!("time {year}-{month:02}-{day:02} ");
-        let _ = write_second(then % DAY_NS / SECOND_NS, &mut line);
-        lines.push(line);
+        lines.push(format!("time {}", second_text(then / SECOND_NS).replace('T', " ")));
         rest = then % SECOND_NS;
     }
     if rest != 0 {
