@@ -88,6 +88,9 @@ pub trait Sink {
     /// A diagnostic for the operator: a gap with its ids, a rejection by the venue, an unparsable message.
     fn note(&mut self, _source: Option<u32>, _note: Note<'_>) {}
 
+    /// Called before the changes that it causes.
+    fn cause(&mut self, _source: u32, _cause: Cause) {}
+
     /// `depth` has been applied to a book; called before its [`FeedEvent::FeedBookCommitted`]. For sinks
     /// that need the book itself and the parsed message.
     fn applied(&mut self, _source: &Source, _depth: &Depth, _parsed: &ParsedMessage) {}
@@ -125,9 +128,17 @@ impl Sink for CollectingSink {
     }
 }
 
-/// Whether this reason for a resync says that the book itself was wrong: by its checksum, or because it was crossed.
-pub fn is_proof_of_wrong_book(reason: &str) -> bool {
-    reason.contains("checksum") || reason.starts_with("crossed book")
+/// The cause of a source's change of state or reset, where a listener needs more than the feed log's reason text.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Cause {
+    /// The connection has closed while the book was at this update, and nothing had cast doubt on it.
+    Disconnected { update: u64 },
+    /// This update needs more decimal places, so the whole book is published again. That is no snapshot.
+    WiderScales { update: u64 },
+    /// The venue's checksum differs, or an update has crossed the book.
+    WrongBook { evidence: String },
+    /// The venue has accepted the subscription, and has sent no snapshot in time.
+    NoSnapshot,
 }
 
 /// A diagnostic about one source, or about the whole connection.

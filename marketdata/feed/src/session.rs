@@ -14,7 +14,7 @@ mod status;
 mod sync;
 mod trades;
 
-use crate::adapter::{Action, Input, Mark, Note, Sink};
+use crate::adapter::{Action, Cause, Input, Mark, Note, Sink};
 use crate::book::LevelChange;
 use crate::budget::{is_ip_block, retry_at_ns};
 use crate::idle::IdleCheck;
@@ -40,7 +40,7 @@ const REJECTED_RETRY_NS: u64 = 600 * SECOND_NS;
 const RATE_LIMITED: &str = "waits for request weight: lower feed.levels_max, or drop books";
 const UNREADABLE: &str = "a message could not be read";
 /// Bitget accepts a subscription to a symbol that it has renamed, and then sends nothing.
-pub const NO_SNAPSHOT: &str = "no snapshot came: check the symbol's name at the venue";
+const NO_SNAPSHOT: &str = "no snapshot came: check the symbol's name at the venue";
 /// The maximum number of sources in one session.
 pub const SOURCES_MAX: usize = 10_000;
 
@@ -253,6 +253,11 @@ impl Session {
         self.connection.closing = false;
         (self.connection.renewal_reason, self.connection.is_renewing) = (None, false);
         for source in &mut self.sources {
+            let is_trusted =
+                source.is_synced() && !source.idle.is_suspected && source.suspect_until.is_none();
+            if let Some(committed) = source.committed.filter(|_| is_trusted) {
+                sink.cause(source.id, Cause::Disconnected { update: committed.update });
+            }
             source.last = None;
             source.seen = None;
             source.retry_at = None;
@@ -302,6 +307,7 @@ impl Session {
                 && matches!(source.state, FeedState::Buffering | FeedState::Resyncing)
             {
                 sink.note(Some(source.id), Note::Rejected { reason: NO_SNAPSHOT });
+                sink.cause(source.id, Cause::NoSnapshot);
                 set_state(source, FeedState::Down, NO_SNAPSHOT, sink);
             }
             if source.retry_at.is_some_and(|context| context.max(connection.blocked_until) <= now) {

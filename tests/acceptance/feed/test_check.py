@@ -221,7 +221,7 @@ def test_the_trades_that_one_reconnect_misses_are_right(binary, venue, tmp_path)
 
     with venue.trading(has_trades=True):
         status, lines, _ = check(binary, tmp_path, venue.urls, ["binance"], disconnect, seconds=8)
-    assert status != 1 and "trades right" in lines[0], lines
+    assert status == 0 and "trades right" in lines[0], lines
 
 
 def books_of(venue):
@@ -266,6 +266,82 @@ def test_a_wrong_book_that_a_gap_repairs_never_passes(binary, venue, tmp_path, n
     with venue.trading():
         status, [line], _ = check(binary, tmp_path, venue.urls, [name], spoil_and_skip, seconds=8)
     assert status == 3 and "book not checked: it was resynchronized after update" in line, line
+
+
+def disconnect_and_change(venue):
+    """The followed feed misses an update, so the snapshot of its next connection differs from its book."""
+    [followed] = books_of(venue)
+    with venue.lock:
+        followed.is_silent = True
+        venue.update({99: "3"})
+    followed.socket.close()
+    until(lambda: any(stream is not followed for stream in books_of(venue)), "the reconnect")
+
+
+@pytest.mark.parametrize("name", ["binance", "bitget"])
+def test_a_right_book_passes_after_a_reconnect(binary, venue, tmp_path, name):
+    def reconnect():
+        wait_for_start(venue)
+        disconnect_and_change(venue)
+
+    with venue.trading():
+        status, [line], _ = check(binary, tmp_path, venue.urls, [name], reconnect, seconds=8)
+    assert status == 0 and "since a reconnect at update" in line, line
+
+
+@pytest.mark.parametrize(("skipped", "expected"), [(0, "DIFFERS"), (1, "it was resynchronized after update")])
+def test_a_reconnect_does_not_excuse_a_later_error(binary, venue, tmp_path, skipped, expected):
+    def reconnect_and_spoil():
+        wait_for_start(venue)
+        disconnect_and_change(venue)
+        with venue.lock:
+            venue.update({100: "3"})
+            venue.asks[Decimal("100.20")] = "7"
+            venue.update_id += skipped
+
+    with venue.trading():
+        status, [line], _ = check(binary, tmp_path, venue.urls, ["bitget"], reconnect_and_spoil, seconds=8)
+    assert status != 0 and expected in line, line
+
+
+@pytest.mark.parametrize("name", ["binance", "bitget"])
+@pytest.mark.parametrize(
+    ("level", "expected_status", "expected"),
+    [
+        ({"99.90": "0.000000123"}, 0, "book right"),
+        ({"99.900000001": "1"}, 0, "book right"),
+        ({"100.05": "1"}, 1, "book wrong: crossed book: bid 100.05"),
+    ],
+)
+def test_an_update_may_need_more_decimals_but_may_not_cross_the_book(
+    binary, venue, tmp_path, name, level, expected_status, expected
+):
+    def update():
+        wait_for_start(venue)
+        venue.update(level)
+
+    status, [line], _ = check(binary, tmp_path, venue.urls, [name], update)
+    assert status == expected_status and expected in line, line
+
+
+def test_a_snapshot_with_more_decimals_is_still_a_snapshot(binary, venue, tmp_path):
+    def send_snapshot():
+        wait_for_start(venue)
+        [followed] = books_of(venue)
+        with venue.lock:
+            venue.asks[Decimal("100.20")] = "0.000000123"
+            venue.update_id += 1
+            venue.send_snapshot(followed, followed.channels[0])
+
+    with venue.trading():
+        status, [line], _ = check(binary, tmp_path, venue.urls, ["bitget"], send_snapshot)
+    assert status == 3 and "it was resynchronized after update" in line, line
+
+
+def test_an_error_that_mentions_a_checksum_does_not_make_a_book_wrong(binary, venue, tmp_path):
+    venue.alter = lambda text: REJECTION.replace("trade", "books").replace("no such", "no checksum for")
+    status, [line], _ = check(binary, tmp_path, venue.urls, ["bitget"])
+    assert status == 3 and "no checksum for" in line, line
 
 
 @pytest.mark.parametrize(

@@ -1,12 +1,13 @@
 //! The comparison of a followed book with that of a new connection, at the same update.
 //!
 //! The followed feed repairs its book with snapshots, after which that comparison cannot show an earlier error. So each of
-//! them is compared with the book that it replaces.
+//! them is compared with the book that it replaces. Only a disconnect excuses a difference: unlike a gap, it does not
+//! depend on the updates or on how the feed applies them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-use feed::adapter::{Venue, is_proof_of_wrong_book};
+use feed::adapter::Venue;
 use marketdata::{FeedBook, FeedSource, LevelBook};
 use protocol::feed::FeedState;
 use protocol::{FeedEvent, Side};
@@ -36,6 +37,12 @@ pub(super) struct BookComparison {
     /// The followed book as of its last message.
     followed: Option<KeptBook>,
     is_loading_snapshot: bool,
+    /// The updates that reset the followed book only to widen its scales, until they are applied.
+    pub(super) widening_updates: BTreeSet<u64>,
+    /// The followed book's update when its connection closed, until the next snapshot.
+    pub(super) disconnected_at: Option<u64>,
+    /// The snapshot of the last reconnect, if it had other levels. Earlier updates are not compared.
+    reconnected_at: Option<u64>,
     /// The first update of the followed book that a snapshot of another update has replaced with other levels.
     replaced: Option<u64>,
     result: Option<Finding>,
@@ -70,12 +77,7 @@ impl BookComparison {
     ) {
         match change {
             FeedEvent::FeedStatusChanged(status) if !status.reason.is_empty() => {
-                let reason = status.reason.as_str();
-                self.problem = Some(reason.to_owned());
-                // The feed repairs such a book, so no later comparison would show it.
-                if is_proof_of_wrong_book(reason) {
-                    self.end(Finding::Differs(reason.to_owned()));
-                }
+                self.problem = Some(status.reason.as_str().to_owned());
             }
             // A feed also asks for a snapshot of a synced book, if that gets no updates.
             FeedEvent::FeedBookReset(_) if role == Role::Followed => {
@@ -95,9 +97,11 @@ impl BookComparison {
     }
 
     fn follow(&mut self, mut new: KeptBook) {
-        new.is_snapshot = std::mem::take(&mut self.is_loading_snapshot);
+        let is_widened = self.widening_updates.remove(&new.book.update);
+        new.is_snapshot = std::mem::take(&mut self.is_loading_snapshot) && !is_widened;
         if let Some(old) = self.followed.take() {
             let update = old.book.update;
+            let has_reconnected = self.disconnected_at.take_if(|at| *at == update).is_some();
             if update != 0 && update == new.book.update {
                 // It was reloaded, or a snapshot was merged into it.
                 new.is_snapshot = old.is_snapshot;
@@ -105,7 +109,11 @@ impl BookComparison {
                     self.differs(update, &difference);
                 }
             } else if new.is_snapshot && compare(&old, &new).is_err() {
-                self.replaced.get_or_insert(update);
+                if has_reconnected {
+                    self.reconnected_at = Some(new.book.update);
+                } else {
+                    self.replaced.get_or_insert(update);
+                }
             }
         }
         // A snapshot would hide that the stream has stopped.
@@ -125,21 +133,26 @@ impl BookComparison {
         };
         match compare(followed, fresh) {
             Ok(levels) if levels == 0 || followed.is_snapshot => {}
-            Ok(levels) => self.end(match self.replaced {
-                None => Finding::Right(format!("{levels} levels at update {update}")),
-                Some(replaced) => Finding::NotChecked(format!(
-                    "it was resynchronized after update {replaced}, so only the later updates were compared: check again"
-                )),
-            }),
+            Ok(levels) => self.end(self.agreement(levels, update)),
             Err(difference) => self.differs(update, &difference),
         }
+    }
+
+    fn agreement(&self, levels: usize, update: u64) -> Finding {
+        if let Some(replaced) = self.replaced {
+            return Finding::NotChecked(format!(
+                "it was resynchronized after update {replaced}, so only the later updates were compared: check again"
+            ));
+        }
+        let since = self.reconnected_at.map(|at| format!(", since a reconnect at update {at}"));
+        Finding::Right(format!("{levels} levels at update {update}{}", since.unwrap_or_default()))
     }
 
     fn differs(&mut self, update: u64, difference: &str) {
         self.end(Finding::Differs(format!("at update {update}, {difference}")));
     }
 
-    fn end(&mut self, finding: Finding) {
+    pub(super) fn end(&mut self, finding: Finding) {
         self.result = Some(finding);
         self.kept = None;
     }

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use anyhow::{Context, Result};
-use feed::adapter::{Mark, Trade};
+use feed::adapter::{Cause, Mark, Trade};
 use feed::shell::record::{RecordOptions, RecordingLine};
 use feed::shell::tape::BackgroundRecorder;
 use feed::shell::{Failure, Listener};
@@ -14,6 +14,7 @@ use protocol::feed::FEED_SCALE_MAX;
 use protocol::{FeedEvent, Stamp};
 
 use super::book::Role;
+use super::finding::Finding;
 use super::state::{Check, lock};
 use crate::record::MIB;
 
@@ -73,6 +74,18 @@ impl Listener for CheckListener {
             marks.push_front(mark.prices.mark.at_scale(FEED_SCALE_MAX).unwrap_or(0));
         }
         Ok(())
+    }
+
+    fn cause(&mut self, source: u32, cause: Cause) {
+        let mut state = self.check.symbols[source as usize].state();
+        match cause {
+            // The feed repairs such a book, so no later comparison would show it.
+            Cause::WrongBook { evidence } => state.book.end(Finding::Differs(evidence)),
+            _ if self.role == Role::Fresh => {}
+            Cause::Disconnected { update } => state.book.disconnected_at = Some(update),
+            Cause::WiderScales { update } => _ = state.book.widening_updates.insert(update),
+            Cause::NoSnapshot => state.usability.was_silent = true,
+        }
     }
 
     fn note(&mut self, source: Option<u32>, note: &str) {

@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use feed::session::NO_SNAPSHOT;
 use marketdata::FeedSource;
 use protocol::feed::{FeedChannel, FeedState};
 use protocol::{MILLISECOND_NS, SECOND_NS, Side};
@@ -22,7 +21,9 @@ pub(super) struct Usability {
     pub(super) trades_since_ns: Option<u64>,
     /// `None` until the start is over.
     pub(super) observed_ns: Option<u64>,
-    /// Its stream has opened, and no request of its book has failed or been rejected since.
+    /// The venue has accepted a subscription to its book, and has sent nothing.
+    pub(super) was_silent: bool,
+    /// It was silent, or its stream has opened and no request of its book has failed or been rejected since.
     pub(super) is_subscribed: bool,
     usable_ns: u64,
     total_ns: u64,
@@ -45,7 +46,7 @@ impl Usability {
         }
         if let Some(status) = source.status().filter(|status| status.state != FeedState::Connecting)
         {
-            self.is_subscribed = matches!(status.reason.as_str(), "" | NO_SNAPSHOT);
+            self.is_subscribed = self.was_silent || status.reason.is_empty();
         }
         if streams_trades(source) {
             self.trades_since_ns.get_or_insert(now);

@@ -2,7 +2,7 @@
 
 use super::connection::Connection;
 use super::status::set_state;
-use crate::adapter::{Note, Sink};
+use crate::adapter::{Cause, Note, Sink};
 use crate::book::{Book, LevelChange};
 use crate::decimal::{Decimal, ScaleError};
 use crate::message::{Depth, Item, ParsedMessage};
@@ -274,7 +274,7 @@ impl SyncContext<'_> {
         if let Some((sent, computed)) = checksum(&book, depth) {
             sink.note(Some(source.id), Note::Checksum { sent, computed });
             source.counts.gaps += 1;
-            self.connection.resync(source, self.now, "the snapshot's checksum is wrong", sink);
+            self.resync_wrong_book(source, "the snapshot's checksum is wrong", sink);
             return false;
         }
         let cut = self.undeclared_cut(depth);
@@ -402,6 +402,7 @@ impl SyncContext<'_> {
         source.counts.crossed += u64::from(crossed.is_some());
         source.counts.checksums += u64::from(depth.checksum.is_some());
         if widened {
+            sink.cause(source.id, Cause::WiderScales { update: depth.last });
             self.connection.define(source, sink);
             publish_levels(source, sink);
         } else {
@@ -437,7 +438,12 @@ impl SyncContext<'_> {
             source.counts.gaps += 1;
             sink.note(Some(source.id), note);
         }
-        self.connection.resync(source, self.now, &note.to_string(), sink);
+        self.resync_wrong_book(source, &note.to_string(), sink);
+    }
+
+    fn resync_wrong_book<S: Sink>(&mut self, source: &mut Source, evidence: &str, sink: &mut S) {
+        sink.cause(source.id, Cause::WrongBook { evidence: evidence.to_owned() });
+        self.connection.resync(source, self.now, evidence, sink);
     }
 
     /// Publishes wider scales, and the full book again as of the last committed message.

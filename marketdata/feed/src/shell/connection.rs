@@ -21,7 +21,7 @@ use super::renewal::{Renewal, ready};
 use super::rest::RestClient;
 use super::secondary::{SecondaryConnection, SecondaryEvent};
 use super::socket::{Incoming, Socket};
-use crate::adapter::{Action, Input, Mark, Note, Sink, Trade};
+use crate::adapter::{Action, Cause, Input, Mark, Note, Sink, Trade};
 use crate::description::server_time;
 use crate::session::Session;
 use crate::venue::regional_advice;
@@ -92,6 +92,7 @@ struct Outbox {
     marks: Vec<Mark>,
     actions: VecDeque<Action>,
     notes: Vec<(Option<u32>, String)>,
+    causes: Vec<(u32, Cause)>,
 }
 
 impl Sink for Outbox {
@@ -113,6 +114,10 @@ impl Sink for Outbox {
 
     fn note(&mut self, source: Option<u32>, note: Note<'_>) {
         self.notes.push((source, note.to_string()));
+    }
+
+    fn cause(&mut self, source: u32, cause: Cause) {
+        self.causes.push((source, cause));
     }
 }
 
@@ -381,6 +386,9 @@ impl Driver {
         let mut listener = self.parts.listener.borrow_mut();
         for (source, note) in self.out.notes.drain(..) {
             listener.note(source, &note);
+        }
+        for (source, cause) in self.out.causes.drain(..) {
+            listener.cause(source, cause);
         }
         let mut output = 0;
         for (before, trade) in self.out.trades.drain(..) {

@@ -6,7 +6,7 @@ use std::rc::Rc;
 use protocol::FeedEvent;
 
 use super::record::RecordingLine;
-use crate::adapter::{Mark, Trade};
+use crate::adapter::{Cause, Mark, Trade};
 
 /// An error of a listener.
 pub type Failure = Box<dyn std::error::Error + Send + Sync>;
@@ -25,6 +25,9 @@ pub trait Listener {
     fn mark(&mut self, _mark: &Mark) -> Result<(), Failure> {
         Ok(())
     }
+
+    /// Called before all [`Listener::changes`] of the same input.
+    fn cause(&mut self, _source: u32, _cause: Cause) {}
 
     /// A diagnostic for the operator.
     fn note(&mut self, _source: Option<u32>, _note: &str) {}
