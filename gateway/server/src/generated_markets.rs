@@ -20,6 +20,7 @@ use protocol::synthetic::PlayTrades;
 use protocol::{
     Command, Envelope, InstrumentId, InstrumentStatus, MINUTE_NS, Price, SECOND_NS, Stamp,
 };
+use status::FollowState;
 use tokio::time::MissedTickBehavior;
 
 use crate::admin;
@@ -78,6 +79,7 @@ fn can_send(gateway: &Gateway) -> bool {
 
 /// Sends the prices that are due, and waits until they are executed.
 async fn play_due(gateway: &Gateway, schedule: &mut Schedule, is_awaited: bool) {
+    schedule.has_standby = has_standby(gateway);
     let taken = gateway.current_views().map(|core| (schedule.take_due(&core), now(&core)));
     // If the log cannot be read, the gateway stops.
     let Ok((due, time)) = taken else { return };
@@ -96,6 +98,11 @@ async fn play_due(gateway: &Gateway, schedule: &mut Schedule, is_awaited: bool) 
     while is_awaited && gateway.order_threads.iter().any(has_earlier_order) {
         tokio::time::sleep(Duration::from_millis(1)).await;
     }
+}
+
+fn has_standby(gateway: &Gateway) -> bool {
+    let standbys = gateway.host.site.as_ref().and_then(|site| site.state().standbys);
+    standbys.iter().flatten().any(|standby| standby.state == FollowState::Following)
 }
 
 /// Blocks until all generated markets have a current book, or for two seconds.
@@ -133,9 +140,11 @@ pub(crate) fn now(core: &ViewCore) -> Stamp {
 /// How far an instrument has been played.
 struct Progress {
     path: PricePath,
-    /// The second for which this gateway has last sent an update, and that of the newest trade.
+    /// The second up to which this gateway has sent trades or left them out, and that of the newest trade.
     sent: u64,
     traded: u64,
+    /// The second of the last [`Update`]. That of a halted contract has only its funding.
+    updated: u64,
 }
 
 impl Progress {
@@ -162,6 +171,8 @@ struct Schedule {
     /// The instruments with open orders, and the second in which they were collected.
     with_orders: BTreeSet<InstrumentId>,
     collected: u64,
+    /// A standby cannot play, and its clients may read any symbol.
+    has_standby: bool,
 }
 
 impl Schedule {
@@ -182,6 +193,10 @@ impl Schedule {
         let second = now.0 / SECOND_NS;
         let model = instrument.current_model()?;
         let traded = instrument.candles.latest().0 / SECOND_NS;
+        let is_closed =
+            !instrument.definition.status.accepts_orders() && instrument.depth.has_synthetic_book();
+        // A market that opens in this second must still get its price.
+        let last_second = if is_closed { second - 1 } else { second };
         let mut all = self.progress.lock();
         let mut sent = 0;
         // An instrument with a new model or new filters is always due.
@@ -189,20 +204,20 @@ impl Schedule {
             all.get_mut(&instrument.id).filter(|known| *known.path.model() == model)
         {
             known.traded = traded;
-            let is_closed = !instrument.definition.status.accepts_orders();
-            if is_closed && instrument.contract.is_none() && instrument.depth.has_synthetic_book() {
-                // The first order after the opening must meet the price of its own second.
-                known.sent = known.sent.max(second - 1);
+            let is_done = if is_closed {
+                known.sent = known.sent.max(last_second);
+                instrument.contract.is_none() || known.updated == second
+            } else {
+                known.sent == second
+            };
+            if is_done || !self.is_due(instrument, second, core) {
                 return None;
             }
             sent = known.sent;
-            if sent == second || !self.is_due(instrument, second, core) {
-                return None;
-            }
         }
-        let progress = Progress { path: instrument.price_path()?, sent, traded };
+        let progress = Progress { path: instrument.price_path()?, sent, traded, updated: second };
         let update = Update::of(instrument, &progress, now);
-        all.insert(instrument.id, Progress { sent: second, ..progress });
+        all.insert(instrument.id, Progress { sent: last_second, ..progress });
         Some(update)
     }
 
@@ -218,6 +233,7 @@ impl Schedule {
         let has_positions =
             instrument.contract.as_ref().is_some_and(|terms| !terms.positions.is_empty());
         has_moved
+            || self.has_standby
             || instrument.definition.status.is_auction()
             || has_missed_minute
             || has_positions

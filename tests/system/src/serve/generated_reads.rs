@@ -11,7 +11,7 @@ use super::fix_standard::session;
 use super::generated_market::steer;
 use super::http::Http;
 
-fn server_second(http: &mut Http) -> u64 {
+pub(super) fn server_second(http: &mut Http) -> u64 {
     http.get("/api/v3/time").ok()["serverTime"].as_u64().unwrap() / 1_000
 }
 
@@ -36,6 +36,27 @@ fn the_first_reading_of_a_symbol_is_of_its_own_second() {
         let response = http.get(target).ok();
         let traded = response.pointer(time).and_then(Value::as_u64).unwrap() / 1_000;
         assert!(traded >= asked, "{target} in second {asked}: {response}");
+    }
+}
+
+#[test]
+fn the_first_reading_after_a_halt_is_of_its_own_second() {
+    let folder = tempfile::tempdir().unwrap();
+    let server = Setting::demo(folder.path()).with(&["--symbols", "SOLUSDT,SOLUSDT.P"]).start();
+    let mut http = Http::new(&server.http);
+    for (symbol, api) in [("SOLUSDT.P", "fapi/v1"), ("SOLUSDT", "api/v3")] {
+        let route = format!("instruments/{symbol}/status");
+        let trades = format!("/{api}/trades?symbol=SOLUSDT&limit=1");
+        http.get(&trades).ok();
+        server.admin("PUT", &route, &json!({ "status": "HALT" })).ok();
+        leave_unread(&mut http);
+        // This query waits until the player has looked at all symbols in this second.
+        http.get("/api/v3/ticker/price").ok();
+        server.admin("PUT", &route, &json!({ "status": "TRADING" })).ok();
+        let asked = server_second(&mut http);
+        let response = http.get(&trades).ok();
+        let traded = response[0]["time"].as_u64().unwrap() / 1_000;
+        assert!(traded >= asked, "{symbol} in second {asked}: {response}");
     }
 }
 
