@@ -188,9 +188,12 @@ pub(crate) fn venues_in(sources: &[String]) -> Vec<String> {
 
 /// Accepts letters of any script and digits, but nothing that separates words, symbols or parts of a URL.
 pub(crate) fn is_symbol(text: &str) -> bool {
-    let is_good = |it: char| match it.is_ascii() {
-        true => it.is_ascii_alphanumeric() || "-_.".contains(it),
-        false => !it.is_whitespace() && !protocol::text::is_hidden(it),
+    let is_good = |character: char| {
+        if character.is_ascii() {
+            character.is_ascii_alphanumeric() || "-_.".contains(character)
+        } else {
+            !character.is_whitespace() && !protocol::text::is_hidden(character)
+        }
     };
     !text.is_empty() && Symbol::new(text).is_ok() && text.chars().all(is_good)
 }

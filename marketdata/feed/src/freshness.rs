@@ -1,4 +1,4 @@
-//! How late a venue's messages are. The clocks of two machines differ, so the lag of a message (receive time minus
+//! The delay of a venue's messages. The clocks of two machines differ, so the lag of a message (receive time minus
 //! event time) is compared with the lowest lag that was seen recently.
 
 use protocol::feed::FeedChannel;
@@ -94,8 +94,9 @@ impl LowestLag {
         else {
             return;
         };
-        if self.possible.is_some() || !self.first.is_some_and(|it| is_recording(it, most)) {
-            self.lowest = Some((self.at(now).map_or(most, |it| it.max(least).min(most)), now));
+        if self.possible.is_some() || !self.first.is_some_and(|first| is_recording(first, most)) {
+            self.lowest =
+                Some((self.at(now).map_or(most, |lowest| lowest.max(least).min(most)), now));
             self.possible = Some(least);
         }
     }

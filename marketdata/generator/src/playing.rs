@@ -1,4 +1,4 @@
-//! How a price path is played on the real clock. The read models use the same rules to restore what a summary left out.
+//! The rules for playing a price path on the real clock. The read models use them to restore what a summary left out.
 
 use std::ops::Range;
 

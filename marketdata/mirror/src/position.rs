@@ -1,4 +1,4 @@
-//! How far a live source has been read. Each node of a cluster has its own connection to the venue, with its own delay.
+//! The read position of a live source. Each node of a cluster has its own connection to the venue, with its own delay.
 //! So a new leader may yet receive trades that the log has, and may have an older book than the log.
 
 use feed::update::{Change, MarketUpdate};

@@ -1,4 +1,4 @@
-//! What a test has asked of the generated venues. The admin API writes it, and the venues' server reads it.
+//! The state that a test has set for the generated venues. The admin API writes it, and the venues' server reads it.
 //!
 //! The venues count time in steps. A change holds from a step that no reader has seen, so that a snapshot and a stream
 //! agree on every step.

@@ -1,4 +1,4 @@
-//! What the threads of a check share: the feeds write it, and the comparisons wait for it.
+//! The shared state of a check's threads. The feeds write it, and the comparisons wait for it.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::atomic::Ordering;

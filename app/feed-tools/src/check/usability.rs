@@ -1,4 +1,4 @@
-//! For how long the book, the trades and the mark price of a followed feed were all `synced`.
+//! The time for which the book, the trades and the mark price of a followed feed were all `synced`.
 
 use std::time::Duration;
 

@@ -481,7 +481,7 @@ impl Streams {
         is_combined: bool,
     ) -> ConnectionId {
         let id = self.connect(outbox, unit, is_combined);
-        self.connections.entry(id).and_modify(|it| it.sbe_key = Some(key));
+        self.connections.entry(id).and_modify(|connection| connection.sbe_key = Some(key));
         self.read_names_with(id, Name::sbe_stream);
         self.sbe_connections += 1;
         id
@@ -515,13 +515,15 @@ impl Streams {
         for name in self.list(id) {
             self.leave(id, &name);
         }
-        if self.connections.remove(&id).is_some_and(|it| it.sbe_key.is_some()) {
+        if self.connections.remove(&id).is_some_and(|connection| connection.sbe_key.is_some()) {
             self.sbe_connections -= 1;
         }
     }
 
     fn key_removed(&self, key: ApiKey) {
-        for connection in self.connections.values().filter(|it| it.sbe_key == Some(key)) {
+        for connection in
+            self.connections.values().filter(|connection| connection.sbe_key == Some(key))
+        {
             if let Sink::Socket(outbox) = &connection.sink {
                 outbox.close(Close::KeyRevoked);
             }

@@ -183,7 +183,8 @@ impl Position {
             new.for_each(|(number, message)| deliver(self.session, number, message));
             self.next = packet.end;
             // If a gap is left, its request need not wait.
-            (self.request_at, self.requests) = ((self.next < self.known_end).then_some(now), 0);
+            self.request_at = (self.next < self.known_end).then_some(now);
+            self.requests = 0;
         }
     }
 }
