@@ -134,10 +134,8 @@ impl Book {
 
     /// Returns how many of the best levels have none missing between them, or `None` if the side is complete.
     pub fn known_levels(&self, side: Side) -> Option<usize> {
-        {
-            let Levels { ladder, known_from } = self.side(side);
-            known_from.map(|from| ladder.count_from(from))
-        }
+        let Levels { ladder, known_from } = self.side(side);
+        known_from.map(|from| ladder.count_from(from))
     }
 
     /// Whether two books of the same scales have the same levels, as far as both are known.

@@ -66,24 +66,15 @@ pub fn venue(name: &str, settings: &VenueSettings) -> Result<Arc<dyn Venue>, Unk
 }
 
 fn bitget(product: Product, settings: &VenueSettings) -> Result<Arc<dyn Venue>, UnknownVenue> {
-    let version = match settings.version.as_deref() {
-        None | Some("v2") => Version::V2,
-        Some("v3") => Version::V3,
-        Some(other) => return Err(unknown("version", other, &["v2", "v3"])),
+    let name = settings.version.as_deref().unwrap_or("v2");
+    let version = Version::parse(name).ok_or_else(|| unknown("version", name, &["v2", "v3"]))?;
+    let (of_other_version, deepest) = match version {
+        Version::V2 => (Channel::Books50, "books15, the channels of v2"),
+        Version::V3 => (Channel::Books15, "books50, the channels of v3"),
     };
-    let channel = match (settings.channel.as_deref(), version) {
-        (None | Some("books"), _) => Channel::Books,
-        (Some("books1"), _) => Channel::Books1,
-        (Some("books5"), _) => Channel::Books5,
-        (Some("books15"), Version::V2) => Channel::Books15,
-        (Some("books50"), Version::V3) => Channel::Books50,
-        (Some(other), _) => {
-            let deepest = match version {
-                Version::V2 => "books15, the channels of v2",
-                Version::V3 => "books50, the channels of v3",
-            };
-            return Err(unknown("channel", other, &["books", "books1", "books5", deepest]));
-        }
+    let name = settings.channel.as_deref().unwrap_or("books");
+    let Some(channel) = Channel::parse(name).filter(|channel| *channel != of_other_version) else {
+        return Err(unknown("channel", name, &["books", "books1", "books5", deepest]));
     };
     let venue = Bitget::new(version, product, channel).at(settings.ws_url.as_deref());
     Ok(Arc::new(venue.with_rest_url(settings.rest_url.as_deref())))

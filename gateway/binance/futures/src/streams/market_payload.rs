@@ -2,7 +2,7 @@
 
 use accounts::Order;
 use binance_streams::BookHistory;
-use binance_streams::payload::{Top, head, level, top_fields};
+use binance_streams::payload::{self, Top, head, level, top_fields};
 use gateway_core::json::Json;
 use marketdata::{AggregateTrade, Contract, Depth, DepthDiff};
 use protocol::event::{OrderFilled, Trade};
@@ -88,8 +88,7 @@ pub(super) fn partial_depth(
 ) {
     depth_head(json, symbol, depth.last_update(), history, time);
     for (name, side) in [("b", Side::Buy), ("a", Side::Sell)] {
-        let best = depth.levels(side).take(count);
-        json.array_field(name, |json| best.for_each(|it| level(json, (it.price, it.quantity))));
+        json.array_field(name, |json| payload::levels(json, depth, side, count));
     }
 }
 
