@@ -72,5 +72,27 @@ pub(super) fn similar_name(name: &Name, stream_of: fn(&Name) -> Option<Stream>) 
 /// The path of futures that has this stream.
 fn path_of(name: &Name) -> &'static str {
     let is_public = ["@depth", "bookTicker", "@trade"].iter().any(|word| name.text.contains(word));
-    if is_public { "/public" } else { "/market" }
+    let is_of_venues = matches!(name.stream, Some(Stream::Venues { .. }));
+    if is_public || is_of_venues { "/public" } else { "/market" }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_advice_names_the_path_that_has_the_stream() {
+        for (topic, path) in [
+            ("depth5", "/public"),
+            ("obi", "/public"),
+            ("consolidated", "/public"),
+            ("aggTrade", "/market"),
+        ] {
+            assert_eq!(
+                path_of(&Name::parse(&format!("btcusdt@{topic}")).unwrap()),
+                path,
+                "{topic}"
+            );
+        }
+    }
 }
