@@ -6,10 +6,12 @@ use config::Schedule;
 use protocol::InstrumentStatus;
 use recordings::Zone;
 
-const EXPECTED: &str = "expected a time zone and the local sessions in their order, from 00:30 to 23:45, as in \
+const EXPECTED: &str = "expected a time zone and the local sessions in their order, from 00:01 to 23:58, as in \
                         Asia/Tokyo,09:00-11:30,12:30-15:30";
 const OPENING_AUCTION_MINUTES: u32 = 30;
 const CLOSING_AUCTION_MINUTES: u32 = 10;
+/// An auction is shorter if it would reach into another date.
+const LAST_MINUTE: u32 = 24 * 60 - 1;
 
 /// Sessions from Monday to Friday, until a recording says which days trade. An auction precedes each session, and one follows the last.
 #[derive(Debug, Clone)]
@@ -43,18 +45,17 @@ fn entries(sessions: &str) -> Option<Vec<(u32, InstrumentStatus)>> {
     for session in sessions.split(',') {
         let (open, close) = session.split_once('-')?;
         let open = minute_of_day(open)?;
-        let auction = last_close.or(open.checked_sub(OPENING_AUCTION_MINUTES))?;
+        let auction = last_close.unwrap_or(open.saturating_sub(OPENING_AUCTION_MINUTES));
         entries.extend([
             (auction, InstrumentStatus::OpeningAuction),
             (open, InstrumentStatus::Trading),
         ]);
         last_close = Some(minute_of_day(close)?);
     }
-    let end = last_close? + CLOSING_AUCTION_MINUTES;
+    let end = LAST_MINUTE.min(last_close? + CLOSING_AUCTION_MINUTES);
     entries
         .extend([(last_close?, InstrumentStatus::ClosingAuction), (end, InstrumentStatus::Closed)]);
-    let is_valid = entries.is_sorted_by(|entry, next| entry.0 < next.0) && end < 24 * 60;
-    is_valid.then_some(entries)
+    entries.is_sorted_by(|(minute, _), (next, _)| minute < next).then_some(entries)
 }
 
 fn minute_of_day(text: &str) -> Option<u32> {

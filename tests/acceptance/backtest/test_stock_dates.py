@@ -351,3 +351,15 @@ def test_an_index_with_whole_times_precedes_a_date_of_six_digits(binary, tmp_pat
     lines = [f"{day},{day:%Y%m},{price},{price},{price},{price},9000" for day, price in numbered(DAYS)]
     path.write_text("\n".join([",date,open,high,low,close,volume", *lines]))
     assert opens(binary, path, "--stocks") == dict(numbered(DAYS))
+
+
+@pytest.mark.parametrize("hours, minutes", [("10:00-23:50", range(600, 1430, 10)), ("00:10-06:00", range(10, 360, 10))])
+def test_a_session_can_lie_close_to_midnight(binary, tmp_path, hours, minutes):
+    zone = "Europe/Moscow"
+    rows = moving([local(day, minute, zone) for day in DAYS[:2] for minute in minutes])
+    with backtest(binary, write_moving(tmp_path, rows), "--hours", f"{zone},{hours}", *FUNDS) as test:
+        for day in DAYS[:2]:
+            test.run(ms(local(day, minutes[5], zone)))
+            test.order("ACMEUSD", -10, timeInForce="CLS")
+        closes = [Decimal(fill["price"]) for fill in test.finish()["fillList"]]
+    assert closes == [rows[len(minutes) - 1][1] + 2, rows[-1][1] + 2]
