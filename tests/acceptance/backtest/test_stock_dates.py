@@ -363,3 +363,18 @@ def test_a_session_can_lie_close_to_midnight(binary, tmp_path, hours, minutes):
             test.order("ACMEUSD", -10, timeInForce="CLS")
         closes = [Decimal(fill["price"]) for fill in test.finish()["fillList"]]
     assert closes == [rows[len(minutes) - 1][1] + 2, rows[-1][1] + 2]
+
+
+LONG_MONDAYS = [MONDAYS[0] + timedelta(weeks=number) for number in range(30)]
+LONG_MONTHS = [date(year, month, 1) for year in (2023, 2024) for month in range(1, 13)]
+
+
+@pytest.mark.parametrize(
+    "dates, interval, days",
+    [(LONG_MONDAYS, "1w", 1), (LONG_MONDAYS, "1w", 2), (LONG_MONDAYS, "1w", 4), (LONG_MONTHS, "1M", 21)],
+)
+def test_the_last_day_of_an_earlier_download_needs_no_flag(binary, tmp_path, dates, interval, days):
+    last_day = dates[4] + timedelta(days=days)
+    path = write(tmp_path, sorted([*numbered(dates), (last_day, 90)]))
+    assert opens(binary, path, "--stocks", interval=interval) == dict(numbered(dates))
+    assert opens(binary, path, "--stocks")[last_day] == 90

@@ -110,7 +110,8 @@ impl Dating<'_> {
     fn place_weeks(&self, weeks: &mut [Period]) -> Result<()> {
         const MONDAY: u32 = 0;
         let weekday_of = |date: u32| weekday(date.into()) as u32;
-        let weekdays = Vec::from_iter(whole(weeks).iter().map(|week| weekday_of(week.first)));
+        let dates = period_dates(weeks, WEEK_DAYS);
+        let weekdays = Vec::from_iter(whole(&dates).iter().map(|date| weekday_of(*date)));
         let count = |weekday: &u32| weekdays.iter().filter(|own| *own == weekday).count();
         let usual = (0..WEEK_DAYS).rev().max_by_key(count).unwrap_or(MONDAY);
         let since_usual = |weekday: u32| (weekday + WEEK_DAYS - usual) % WEEK_DAYS;
@@ -125,15 +126,14 @@ impl Dating<'_> {
             first..=first + WEEK_DAYS - 1
         };
         // Yahoo gives the day of the download a row of its own.
-        let finished = &weeks[..weeks.len() - 1];
+        let finished = &dates[..dates.len() - 1];
         let fits = |dated_by: DatedBy| {
             let mut pairs = finished.array_windows();
-            pairs.all(|[week, next]| !week_of(week.first, dated_by).contains(&next.first))
+            pairs.all(|[date, next]| !week_of(*date, dated_by).contains(next))
         };
         // No holiday ends a week on a Sunday. Such a date comes from another time zone.
-        let may_end_week = |week: &Period| {
-            weekday_of(week.first) == usual || opens_on_weekday(self.calendar, week.first)
-        };
+        let may_end_week =
+            |date: &u32| weekday_of(*date) == usual || opens_on_weekday(self.calendar, *date);
         let shown = match (fits(DatedBy::First), fits(DatedBy::Last)) {
             (true, false) => Some(DatedBy::First),
             (false, true) if finished.iter().all(may_end_week) => Some(DatedBy::Last),
@@ -147,7 +147,9 @@ impl Dating<'_> {
 
     /// The first trading day of a month is nearer to its beginning, and the last one to its end.
     fn place_months(&self, months: &mut [Period]) -> Result<()> {
-        let dates = Vec::from_iter(whole(months).iter().map(|month| month.first));
+        let days_max = *MONTH_DAYS.end();
+        let dates = period_dates(months, days_max);
+        let dates = whole(&dates);
         let days_before = |date: u32| date - month_of(date).start();
         let days_after = |date: u32| month_of(date).end() - date;
         let is_early = |date: &u32| days_before(*date) < days_after(*date);
@@ -163,7 +165,6 @@ impl Dating<'_> {
             (!dates.iter().any(is_early)).then_some(DatedBy::Last)
         };
         let dated_by = self.decide(shown, "month", months)?;
-        let days_max = *MONTH_DAYS.end();
         place(months, dated_by, |date| match dated_by {
             _ if shown == Some(dated_by) => month_of(date),
             DatedBy::First => date..=date + days_max - 1,
@@ -240,8 +241,18 @@ fn place(rows: &mut [Period], dated_by: DatedBy, period_of: impl Fn(u32) -> Rang
     }
 }
 
+/// The dates of the rows that are not additional. Appended downloads keep the row of each one's last day, which lies
+/// between two rows that are only one period apart.
+fn period_dates(rows: &[Period], period_days: u32) -> Vec<u32> {
+    let is_additional = |index: usize| {
+        let next = rows.get(index + 1).filter(|_| index > 0);
+        next.is_some_and(|next| next.first <= rows[index - 1].first + period_days)
+    };
+    (0..rows.len()).filter(|index| !is_additional(*index)).map(|index| rows[index].first).collect()
+}
+
 /// The first and the last row may be dated by the beginning and the end of the data.
-fn whole(rows: &[Period]) -> &[Period] {
+fn whole<T>(rows: &[T]) -> &[T] {
     match rows {
         [_, inner @ .., _] if inner.len() > 1 => inner,
         _ => rows,
