@@ -378,3 +378,26 @@ def test_the_last_day_of_an_earlier_download_needs_no_flag(binary, tmp_path, dat
     path = write(tmp_path, sorted([*numbered(dates), (last_day, 90)]))
     assert opens(binary, path, "--stocks", interval=interval) == dict(numbered(dates))
     assert opens(binary, path, "--stocks")[last_day] == 90
+
+
+@pytest.mark.parametrize(
+    "zone, flags, minutes",
+    [
+        (NEW_YORK, ["--stocks"], range(241, 1201)),
+        (NEW_YORK, ["--stocks"], range(300, 1201, 60)),
+        ("Europe/Berlin", BERLIN, range(485, 1321, 5)),
+    ],
+)
+def test_extended_hours_show_that_candles_are_dated_by_their_end(binary, tmp_path, zone, flags, minutes):
+    ends = moving([local(day, minute, zone) for day in DAYS[:3] for minute in minutes])
+    starts = [(time - timedelta(minutes=minutes.step), price) for time, price in ends]
+    with backtest(binary, write_moving(tmp_path, starts), *flags) as test:
+        expected = closes_by_end(test)
+    paths = [write_moving(tmp_path, ends)]
+    assert "`--dated-by last`" in refusal(binary, *paths, *flags)
+    if zone == NEW_YORK:
+        paths.append(write_moving(tmp_path, starts, "BOLT"))
+    with backtest(binary, *paths, *flags, "--dated-by", "last") as test:
+        for path in paths:
+            closes = closes_by_end(test, f"{path.stem}USD")
+            assert all(closes[end] == close for end, close in expected.items() if end % 3_600_000 == 0)

@@ -6,10 +6,14 @@ use std::sync::Arc;
 
 use feed::update::{Change, MarketUpdate};
 use protocol::calendar::TradingCalendar;
-use protocol::{MILLISECOND_NS, MINUTE_NS, SECOND_NS, Stamp};
+use protocol::{DAY_NS, HOUR_NS, MILLISECOND_NS, MINUTE_NS, SECOND_NS, Stamp};
 
-use crate::candle_dates::{EndDating, days_of, is_daily_or_longer};
-use crate::trading_days::sessions_on;
+use crate::candle_dates::{DatedBy, EndDating, days_of, is_daily_or_longer};
+use crate::trading_days::{local_time, sessions_on};
+
+/// The extended hours of all exchanges in this zone, as local times of day.
+const US_ZONE: &str = "America/New_York";
+const US_EXTENDED_HOURS_NS: Range<u64> = 4 * HOUR_NS..20 * HOUR_NS;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SessionFit {
@@ -35,6 +39,9 @@ pub struct SessionFit {
     /// and those with one that begins at their end or just after it.
     opened_sessions: BTreeSet<usize>,
     overrun_sessions: BTreeSet<usize>,
+    /// The earliest local time of day of a candle before the open, and the latest of one after the close.
+    earliest_ns: Option<u64>,
+    latest_ns: Option<u64>,
     /// Some row lies before its day's open, or after its close.
     has_extended_hours: bool,
     /// Some row lies at its day's open or before it, and likewise for the close.
@@ -61,6 +68,8 @@ impl SessionFit {
             end_dating: None,
             opened_sessions: BTreeSet::new(),
             overrun_sessions: BTreeSet::new(),
+            earliest_ns: None,
+            latest_ns: None,
             has_extended_hours: false,
             reaches_open: false,
             reaches_close: false,
@@ -81,9 +90,27 @@ impl SessionFit {
             && !(self.reaches_open && self.reaches_close)
     }
 
-    /// Whether a session of the day has had a candle at its end, but never one at its beginning.
+    /// Whether a session of the day, or the extended hours, have had a candle at the end, but never one at the beginning.
     pub(crate) fn suggests_end_dating(&self) -> bool {
         !self.overrun_sessions.is_subset(&self.opened_sessions)
+            || self.dating_of_extended_hours() == Some(DatedBy::Last)
+    }
+
+    fn dating_of_extended_hours(&self) -> Option<DatedBy> {
+        let earliest_ns = self.earliest_ns?;
+        let latest_ns = self.latest_ns?;
+        if self.calendar.zone.as_str() != US_ZONE {
+            // They are not known, but usually last from one full hour to another. That is too weak to overrule the user.
+            let is_late = latest_ns.is_multiple_of(HOUR_NS) && !earliest_ns.is_multiple_of(HOUR_NS);
+            return is_late.then_some(DatedBy::Last);
+        }
+        let has_beginning = earliest_ns <= US_EXTENDED_HOURS_NS.start;
+        let has_end = latest_ns >= US_EXTENDED_HOURS_NS.end;
+        match (has_beginning, has_end) {
+            (true, false) => Some(DatedBy::First),
+            (false, true) => Some(DatedBy::Last),
+            _ => None,
+        }
     }
 
     pub(crate) fn has_weeks_or_months(&self) -> bool {
@@ -96,7 +123,8 @@ impl SessionFit {
         let is_dated_by_start = if has_periods {
             !self.suggests_end_dating()
         } else {
-            self.overrun_sessions.is_empty() && !self.opened_sessions.is_empty()
+            (self.overrun_sessions.is_empty() && !self.opened_sessions.is_empty())
+                || self.dating_of_extended_hours() == Some(DatedBy::First)
         };
         SessionFit {
             end_dating: (!is_dated_by_start).then(EndDating::default),
@@ -125,7 +153,9 @@ impl SessionFit {
             self.outside += 1;
             return;
         };
-        self.follow_edges(open, until);
+        if open < until {
+            self.follow_edges(open, until, &hours);
+        }
         // Some sources give a candle the time of its end.
         let length_ns = (until.0 - open.0 + MILLISECOND_NS).max(MINUTE_NS);
         self.reaches_open |= open.0 <= hours.start.0 + length_ns;
@@ -151,8 +181,14 @@ impl SessionFit {
         }
     }
 
-    fn follow_edges(&mut self, open: Stamp, until: Stamp) {
-        for (number, session) in self.sessions.iter().enumerate().filter(|_| open < until) {
+    fn follow_edges(&mut self, open: Stamp, until: Stamp, hours: &Range<Stamp>) {
+        let time_of_day_ns = local_time(&self.calendar, open) % DAY_NS;
+        if open < hours.start {
+            self.earliest_ns = Some(time_of_day_ns.min(self.earliest_ns.unwrap_or(DAY_NS)));
+        } else if open > hours.end {
+            self.latest_ns = self.latest_ns.max(Some(time_of_day_ns));
+        }
+        for (number, session) in self.sessions.iter().enumerate() {
             if (open..=until).contains(&session.start) {
                 self.opened_sessions.insert(number);
             }
