@@ -154,12 +154,24 @@ def test_hours_without_a_shared_day_join_unless_they_jump_like_a_split(binary, t
         assert hold(binary, *arguments)[0] == 100
 
 
-@pytest.mark.parametrize("name, step", [("BTCUSDT", 1), ("BTC-USD", 7)])
-def test_downloads_of_a_coin_need_no_shared_day(binary, tmp_path, name, step):
+@pytest.mark.parametrize("name, step", [("BTCUSDT", 1), ("BTC-USD", 7), ("EURUSD=X", 7), ("GOLD=F", 7)])
+def test_downloads_of_anything_but_a_stock_need_no_shared_day(binary, tmp_path, name, step):
     rows = [(DAYS[0] + timedelta(days=step * number), 50, 0, 0) for number in range(16)]
     paths = [write(tmp_path, rows[:8], YFINANCE, f"{name}_1"), write(tmp_path, rows[8:], YFINANCE, f"{name}_2")]
     for files in [paths, [convert(binary, path) for path in paths]]:
         assert hold(binary, *files)[0] == 0
+
+
+@pytest.mark.parametrize("close, dividend, is_refused", [(51, 0, False), (50, 0, True), (51, 1, True)])
+def test_prices_that_move_without_volume_are_those_of_a_currency(binary, tmp_path, close, dividend, is_refused):
+    paths = [tmp_path / "EURUSD_1.csv", tmp_path / "EURUSD_2.csv"]
+    for path, days in zip(paths, [DAYS[:5], DAYS[5:]], strict=True):
+        lines = [f"{day},50,{close},50,{close},0,{dividend if day == DAYS[7] else 0},0" for day in days]
+        path.write_text("\n".join([f"Date,Open,High,Low,Close,Volume,{YFINANCE}", *lines]))
+    if is_refused:
+        assert "give --no-adjust" in refusal(binary, *paths)
+    else:
+        assert hold(binary, *paths)[0] == 0
 
 
 def test_an_adjusted_file_is_not_played_with_a_raw_one(binary, tmp_path):

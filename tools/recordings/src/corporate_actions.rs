@@ -19,8 +19,8 @@ pub(crate) struct FileDays {
     /// Its header says that the prices include dividends and splits.
     pub(crate) is_adjusted: bool,
     pub(crate) has_adjusted_close: bool,
-    /// It has the ticker of a coin at Yahoo.
-    pub(crate) is_coin: bool,
+    /// Its ticker or its volume shows that it is of a coin, a currency, an index or a future.
+    pub(crate) is_no_stock: bool,
     pub(crate) candle_ns: u64,
     pub(crate) days: Vec<Day>,
 }
@@ -104,7 +104,7 @@ pub(crate) fn find(mut files: Vec<FileDays>, may_be_raw: bool) -> Result<Vec<Ste
              --no-adjust to play both as they are"
         );
     }
-    if !are_of_coin(&files) {
+    if may_be_stock(&files) {
         let may_include_dividends =
             adjusted.is_some() && files.iter().any(FileDays::may_have_dividends);
         check_joins(&files, &steps, may_include_dividends)?;
@@ -119,14 +119,16 @@ pub(crate) fn are_needed_to_join(files: &[FileDays]) -> bool {
         let first = file.days.iter().min_by_key(|day| day.first);
         file.may_include_splits() || first.is_some_and(|day| day.dividend > 0 || day.split > 0)
     };
-    files.iter().any(is_needed) && !are_of_coin(files)
+    files.iter().any(is_needed) && may_be_stock(files)
 }
 
-/// Yahoo gives coins the columns of stocks. But no stock trades on all days of the week.
-fn are_of_coin(files: &[FileDays]) -> bool {
+/// Yahoo gives the columns of stocks to everything. But no stock trades on all days of the week.
+fn may_be_stock(files: &[FileDays]) -> bool {
     let days = files.iter().filter(|file| file.candle_ns <= DAY_NS).flat_map(|file| &file.days);
     let weekdays = BTreeSet::from_iter(days.map(|day| weekday(day.first / DAY_NS)));
-    weekdays.len() == 7 || files.iter().any(|file| file.is_coin)
+    let mut all_days = files.iter().flat_map(|file| &file.days);
+    let has_actions = all_days.any(|day| day.dividend > 0 || day.split > 0);
+    weekdays.len() < 7 && (has_actions || !files.iter().any(|file| file.is_no_stock))
 }
 
 /// A download is adjusted up to the day on which it was made, which it does not name. So without a shared day, nothing
@@ -158,8 +160,7 @@ impl FileDays {
         self.is_adjusted || self.has_adjusted_close
     }
 
-    /// Yahoo gives shorter candles, and those of currencies, the header of adjusted prices, but adjusts only days for
-    /// dividends.
+    /// Yahoo gives shorter candles the header of adjusted prices, but adjusts only days for dividends.
     fn may_have_dividends(&self) -> bool {
         self.candle_ns >= DAY_NS || self.days.iter().any(|day| day.dividend > 0)
     }

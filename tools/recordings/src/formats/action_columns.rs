@@ -11,6 +11,7 @@ use super::names::Names;
 use super::number::{self, ONE};
 use super::table::Table;
 use super::vocabulary::plain;
+use super::yahoo;
 use crate::corporate_actions::{Day, FileDays};
 use crate::input::Input;
 use crate::symbol::bare;
@@ -26,6 +27,7 @@ pub(super) fn read(
 ) {
     let mut by_symbol = BTreeMap::<String, Vec<Day>>::new();
     let mut number = 0;
+    let mut may_have_volume = !table.has(Column::Volume);
     loop {
         let above = number;
         match table.advance(&mut number) {
@@ -35,17 +37,22 @@ pub(super) fn read(
         }
         let Ok(Some(index)) = names.of_row(&table) else { continue };
         let Ok(day) = day(&mut table) else { continue };
+        may_have_volume |= table.quantity(Column::Volume).is_ok_and(|volume| volume > 0);
         let days = by_symbol.entry(bare(&names.all[index].symbol)).or_default();
         if day.open > 0 && day.close > 0 && !days.last_mut().is_some_and(|last| last.absorb(&day)) {
             days.push(day);
         }
     }
+    let has_other_name = table.shape.conventions.is_coin || file.names().any(yahoo::is_no_stock);
     for (symbol, days) in by_symbol {
+        // A fund has no volume either, but only one price a day.
+        let is_currency = !may_have_volume && days.iter().any(|day| day.open != day.close);
+        let is_no_stock = is_currency || has_other_name || yahoo::is_no_stock(&symbol);
         all.entry(symbol).or_default().push(FileDays {
             name: file.to_string(),
             is_adjusted: is_adjusted(&table.shape.columns),
             has_adjusted_close: table.has(Column::AdjustedClose),
-            is_coin: table.shape.conventions.is_coin,
+            is_no_stock,
             candle_ns: table.shape.conventions.interval.map_or(0, |interval| interval.0),
             days,
         });

@@ -15,6 +15,11 @@ pub(super) fn is_coin(name: &str) -> bool {
     })
 }
 
+/// Whether a ticker, or the name of a file, is that of a coin, or like `EURUSD=X`, `GC=F` or `^GSPC`.
+pub(super) fn is_no_stock(name: &str) -> bool {
+    is_coin(name) || ["=X", "=F", "^"].iter().any(|mark| name.to_ascii_uppercase().contains(mark))
+}
+
 /// Whether the header is Yahoo's. Its shortest form is common, and counts only with a large whole volume.
 pub(super) fn is_header(columns: &Columns, first_volume: &[u8]) -> bool {
     let has = |name: &&str| columns.names.iter().any(|it| it == name);
