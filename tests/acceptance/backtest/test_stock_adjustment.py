@@ -84,6 +84,7 @@ def test_adjusted_prices_that_jump_by_their_split_need_a_flag(binary, tmp_path, 
     path = write(tmp_path, rows, columns)
     assert f"split of {DAYS[5]}: give --adjust" in refusal(binary, path, "--stocks")
     assert hold(binary, path, "--stocks", "--adjust", *FUNDS)[0] == 0
+    assert hold(binary, convert(binary, path, "--adjust"), "--stocks", *FUNDS)[0] == 0
 
 
 def test_a_dividend_counts_once_if_the_adjusted_close_steps_a_row_late(binary, tmp_path):
@@ -117,8 +118,14 @@ def test_two_downloads_join_without_a_step(binary, tmp_path, columns, older, new
         write(tmp_path, [(day, *cells) for day, cells in zip(days, rows, strict=False)], columns, name)
         for name, days, rows in [("ACME_1", DAYS, older), ("ACME_2", DAYS[-len(newer) :], newer)]
     ]
-    with backtest(binary, *paths, "--stocks") as test:
-        assert candles(test) == dict.fromkeys(DAYS, [newer[-1][0]] * 4)
+    converted = [convert(binary, path) for path in paths]
+    if len(older) + len(newer) > len(DAYS):
+        assert "with one command" in refusal(binary, *converted, "--stocks")
+        converted = [tmp_path / "both.market"]
+        subprocess.run([binary, "market", "convert", *paths, "--out", *converted], check=True)
+    for files in [paths, converted]:
+        with backtest(binary, *files, "--stocks") as test:
+            assert candles(test) == dict.fromkeys(DAYS, [newer[-1][0]] * 4)
 
 
 APART = {
@@ -135,9 +142,8 @@ def test_adjusted_downloads_without_a_shared_day_need_a_flag(binary, tmp_path, c
     rows = [(day, *cells) for day, cells in zip(DAYS, older + newer, strict=True)]
     paths = [write(tmp_path, rows[:5], columns, "ACME_1"), write(tmp_path, rows[5:], columns, "ACME_2")]
     converted = [convert(binary, path) for path in paths]
-    assert "give --no-adjust" in refusal(binary, *paths, "--stocks")
-    assert "with one command" in refusal(binary, *converted, "--stocks")
     for files in [paths, converted]:
+        assert "give --no-adjust" in refusal(binary, *files, "--stocks")
         assert hold(binary, *files, "--stocks", "--no-adjust", *FUNDS)[0] == 100 * (newer[0][0] - older[0][0])
 
 
@@ -147,11 +153,12 @@ def test_hours_without_a_shared_day_join_unless_they_jump_like_a_split(binary, t
         rows = [(local(day, minute), price, 0, 0) for minute in range(570, 960, 60)]
         return write(tmp_path, rows, YFINANCE, f"ACME_{day}")
 
-    arguments = [saved(DAYS[0], 50), saved(DAYS[1], price), "--stocks", *FUNDS]
-    if is_refused:
-        assert "give --no-adjust" in refusal(binary, *arguments)
-    else:
-        assert hold(binary, *arguments)[0] == 100
+    paths = [saved(DAYS[0], 50), saved(DAYS[1], price)]
+    for files in [paths, [convert(binary, path) for path in paths]]:
+        if is_refused:
+            assert "give --no-adjust" in refusal(binary, *files, "--stocks")
+        else:
+            assert hold(binary, *files, "--stocks", *FUNDS)[0] == 100
 
 
 @pytest.mark.parametrize("name, step", [("BTCUSDT", 1), ("BTC-USD", 7), ("EURUSD=X", 7), ("GOLD=F", 7)])
@@ -180,14 +187,26 @@ def test_an_adjusted_file_is_not_played_with_a_raw_one(binary, tmp_path):
     assert "name only one of them" in refusal(binary, adjusted, raw, "--stocks")
 
 
-def test_a_converted_file_plays_like_its_original_but_joins_no_other(binary, tmp_path):
+def test_a_converted_file_plays_like_its_original(binary, tmp_path):
     original = write(tmp_path, DIVIDEND[3:], "dividend", "ACME_2")
     older = convert(binary, write(tmp_path, DIVIDEND[:3], "dividend", "ACME_1"))
     converted = convert(binary, original)
     assert hold(binary, converted, "--stocks", *FUNDS) == hold(binary, original, "--stocks", *FUNDS)
-    assert "convert its originals again with --no-adjust" in refusal(binary, converted, "--stocks", "--no-adjust")
-    assert "with one command" in refusal(binary, older, converted, "--stocks")
+    assert hold(binary, converted, "--stocks", "--no-adjust", *FUNDS)[0] == -200
+    for newer in [converted, original]:
+        assert hold(binary, older, newer, "--stocks", *FUNDS)[0] == 0
     assert hold(binary, older, convert(binary, original, "--no-adjust"), "--stocks", *FUNDS)[0] == -200
+
+
+def test_a_converted_split_moves_with_the_zone_of_its_rows(binary, tmp_path):
+    rows = [
+        (local(day, minute, "Asia/Shanghai").replace(tzinfo=None), price, split if minute == 540 else 1)
+        for day, price, split in around((100, 1), (25, 4), (25, 1))
+        for minute in range(540, 900, 30)
+    ]
+    converted = convert(binary, write(tmp_path, rows, "split"))
+    with backtest(binary, converted, "--hours", "Asia/Shanghai,09:00-15:00") as test:
+        assert candles(test) == dict.fromkeys(DAYS, [25] * 4)
 
 
 @pytest.mark.parametrize("flags, profit", [([], 0), (["--no-adjust"], -200)])

@@ -27,7 +27,7 @@ pub fn convert(paths: &[PathBuf], options: &Options, to: &Path, out: &mut dyn Wr
     let failed = || format!("{name} is not written");
     // An anonymous file disappears if the process is interrupted.
     let mut draft = tempfile::tempfile_in(folder).with_context(failed)?;
-    let options = &Options { is_futures: true, ..options.clone() };
+    let options = &Options { is_futures: true, is_for_conversion: true, ..options.clone() };
     let recording = Recording::open(paths, options).with_context(failed)?;
     let steps = write_compact(&recording, &draft).with_context(failed)?;
     let bytes = publish(&mut draft, folder, &to).with_context(failed)?;

@@ -14,8 +14,13 @@ const NOISE: u128 = ONE / 50_000;
 const CENT: u64 = SCALE / 100;
 
 /// What one file says about one symbol.
+#[derive(Debug, Clone, Default)]
 pub(crate) struct FileDays {
     pub(crate) name: String,
+    /// The index of the part that has it as an original, if it was converted.
+    pub(crate) converted_to: Option<usize>,
+    /// The user has given `--adjust`.
+    pub(crate) may_be_raw: bool,
     /// Its header says that the prices include dividends and splits.
     pub(crate) is_adjusted: bool,
     pub(crate) has_adjusted_close: bool,
@@ -75,9 +80,9 @@ fn jumps_by(shares: u128, change: u128) -> bool {
     shares > 0 && is_large(shares) && (product < ONE) == (shares > ONE)
 }
 
-/// Returns the steps of one symbol, in any order. `may_be_raw` means that the user has given `--adjust`.
-pub(crate) fn find(mut files: Vec<FileDays>, may_be_raw: bool) -> Result<Vec<Step>> {
-    for file in &mut files {
+/// Returns the steps of one symbol, in any order.
+pub(crate) fn find(files: &mut Vec<FileDays>) -> Result<Vec<Step>> {
+    for file in files.iter_mut() {
         file.days.sort_by_key(|day| day.first);
         file.days.dedup_by(|later, earlier| earlier.absorb(later));
     }
@@ -88,7 +93,8 @@ pub(crate) fn find(mut files: Vec<FileDays>, may_be_raw: bool) -> Result<Vec<Ste
     let mut adjusted = None;
     let mut raw = None;
     for (index, file) in files.iter().enumerate() {
-        let mut own = file.steps(&files, may_be_raw)?;
+        file.check_overlap(&files[..index])?;
+        let mut own = file.steps(files)?;
         if !own.is_empty() {
             raw = Some(&file.name);
         } else if file.is_adjusted {
@@ -104,22 +110,12 @@ pub(crate) fn find(mut files: Vec<FileDays>, may_be_raw: bool) -> Result<Vec<Ste
              --no-adjust to play both as they are"
         );
     }
-    if may_be_stock(&files) {
+    if may_be_stock(files) {
         let may_include_dividends =
             adjusted.is_some() && files.iter().any(FileDays::may_have_dividends);
-        check_joins(&files, &steps, may_include_dividends)?;
+        check_joins(files, &steps, may_include_dividends)?;
     }
     Ok(steps)
-}
-
-/// Whether the prices alone do not show how these files join another: they may be adjusted, or a first day names a
-/// dividend or a split, which only the prices of an earlier file can lack.
-pub(crate) fn are_needed_to_join(files: &[FileDays]) -> bool {
-    let is_needed = |file: &FileDays| {
-        let first = file.days.iter().min_by_key(|day| day.first);
-        file.may_include_splits() || first.is_some_and(|day| day.dividend > 0 || day.split > 0)
-    };
-    files.iter().any(is_needed) && may_be_stock(files)
 }
 
 /// Yahoo gives the columns of stocks to everything. But no stock trades on all days of the week.
@@ -174,7 +170,23 @@ impl FileDays {
         self.days[0].first + self.candle_ns < time + other.candle_ns && time < self.end()
     }
 
-    fn steps(&self, files: &[FileDays], may_be_raw: bool) -> Result<Vec<Step>> {
+    /// Only among original files is one chosen where they overlap.
+    fn check_overlap(&self, others: &[FileDays]) -> Result<()> {
+        let reaches = |file: &FileDays, other: &FileDays| {
+            file.days.last().is_some_and(|day| day.last >= other.days[0].first)
+        };
+        for other in others.iter().filter(|other| other.converted_to != self.converted_to) {
+            ensure!(
+                !(reaches(self, other) && reaches(other, self)),
+                "{} and {} overlap, which a converted file cannot: convert all their originals with one command",
+                self.name,
+                other.name
+            );
+        }
+        Ok(())
+    }
+
+    fn steps(&self, files: &[FileDays]) -> Result<Vec<Step>> {
         let mut steps = self.steps_of_adjusted_close();
         let has_steps = !steps.is_empty();
         let includes_splits = self.is_adjusted || self.has_adjusted_close;
@@ -189,7 +201,7 @@ impl FileDays {
             let known = step_at(&steps, day);
             let remaining = quotient(change, known.map_or(ONE, |known| steps[known].price));
             if day.jumps_by_split(remaining) {
-                if !may_be_raw {
+                if !self.may_be_raw {
                     bail!(
                         "{}: by its header the prices are adjusted, but they jump by its split of {}: give --adjust \
                          if they are raw, or --no-adjust to play them as they are",

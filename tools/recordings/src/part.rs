@@ -47,14 +47,12 @@ pub(crate) trait Part: Send + Sync {
 }
 
 /// How the originals of a listing were read when they were converted.
-#[derive(Debug, Clone, Copy, Default)]
+#[derive(Debug, Clone, Default)]
 pub(crate) struct Reading {
-    /// Its prices were scaled for dividends or splits.
-    pub(crate) is_adjusted: bool,
     /// Its times had no zone, and were read as UTC.
     pub(crate) has_local_times: bool,
-    /// Only its originals show whether it joins another file without a step.
-    pub(crate) needs_originals: bool,
+    /// What they say about dividends and splits. The converted prices are not scaled, so that they join any other file.
+    pub(crate) files: Vec<FileDays>,
 }
 
 /// The results of opening the files. All texts are safe for terminals.

@@ -20,7 +20,7 @@ use crate::captured::CaptureFiles;
 use crate::caveats;
 use crate::compact::CompactFile;
 use crate::contracts::{self, ContractFiles, MarkPaths};
-use crate::corporate_actions;
+use crate::corporate_actions::{self, FileDays};
 use crate::files::Files;
 use crate::filters;
 use crate::formats::number::divisor;
@@ -393,27 +393,23 @@ impl Recording {
         let mut adjustments = Vec::new();
         let mut adjusted_symbols = Vec::new();
         for index in 0..self.listings.len() {
-            let converted = self.converted_reading(index, options)?;
+            let mut reading = self.reading(index, options, findings);
+            let mut adjustment = Adjustment::new(corporate_actions::find(&mut reading.files)?);
             let listing = &mut self.listings[index];
-            let files = findings.days.remove(&bare(&listing.symbol));
-            let files =
-                files.filter(|_| listing.detail == Detail::Trades && listing.multiplier == 1);
-            let files = files.unwrap_or_default();
-            let needs_originals = corporate_actions::are_needed_to_join(&files);
-            let steps = corporate_actions::find(files, options.adjust == Adjust::AlsoByJumps)?;
-            let adjustment = Adjustment::new(steps);
+            if !adjustment.is_empty() {
+                adjusted_symbols.push(Escaped(&listing.symbol).to_string());
+            }
+            if options.is_for_conversion {
+                adjustment = Adjustment::default();
+            } else {
+                reading.files = Vec::new();
+            }
             if !adjustment.is_empty() {
                 listing.price = adjustment.first_price(listing.price);
                 listing.tick.0 = divisor(listing.tick.0.into(), ADJUSTED_TICK.0.into()) as u64;
                 listing.ticks.clear();
             }
-            let is_adjusted = converted.is_adjusted || !adjustment.is_empty();
-            adjusted_symbols.extend(is_adjusted.then(|| Escaped(&listing.symbol).to_string()));
-            self.readings.push(Reading {
-                is_adjusted,
-                needs_originals: needs_originals || converted.needs_originals,
-                has_local_times: findings.has_local_times && !findings.has_other_times,
-            });
+            self.readings.push(reading);
             adjustments.push(adjustment);
         }
         self.adjustments = Arc::new(adjustments);
@@ -426,31 +422,26 @@ impl Recording {
         Ok(())
     }
 
-    /// What a converted file says about a listing. Its adjusted prices are scaled to the end of that file alone.
-    fn converted_reading(&self, listing: usize, options: &Options) -> Result<Reading> {
-        let with_reading = self.parts.iter().filter_map(|named| {
-            let own = named.listing_indices.iter().position(|index| *index == Some(listing))?;
-            Some((&named.name, named.part.reading(own)))
-        });
-        let readings = Vec::from_iter(with_reading);
-        let adjusts = options.adjust != Adjust::Never;
-        let stands_alone =
-            |reading: &Reading| reading.is_adjusted || (adjusts && reading.needs_originals);
-        let Some((name, reading)) = readings.iter().find(|(_, reading)| stands_alone(reading))
-        else {
-            return Ok(Reading::default());
-        };
-        let symbol = Escaped(&self.listings[listing].symbol);
-        ensure!(
-            adjusts,
-            "{name} has adjusted prices of {symbol}: convert its originals again with --no-adjust"
-        );
-        ensure!(
-            readings.len() == 1,
-            "{name} was converted by itself, so its dividends and splits cannot be matched with those of the other \
-             files of {symbol}: convert all their originals with one command"
-        );
-        Ok(*reading)
+    /// What the original files of a listing say, also those that were converted.
+    fn reading(&self, index: usize, options: &Options, findings: &mut Findings) -> Reading {
+        let listing = &self.listings[index];
+        let mut files = findings.days.remove(&bare(&listing.symbol)).unwrap_or_default();
+        for (part, named) in self.parts.iter().enumerate() {
+            let mut indices = named.listing_indices.iter();
+            let Some(own) = indices.position(|own| *own == Some(index)) else { continue };
+            let converted = named.part.reading(own);
+            for file in converted.files {
+                files.push(FileDays { name: named.name.clone(), converted_to: Some(part), ..file });
+            }
+        }
+        let can_be_scaled = listing.detail == Detail::Trades && listing.multiplier == 1;
+        if !can_be_scaled || options.adjust == Adjust::Never {
+            files.clear();
+        }
+        for file in &mut files {
+            file.may_be_raw |= options.adjust == Adjust::AlsoByJumps;
+        }
+        Reading { has_local_times: findings.has_local_times && !findings.has_other_times, files }
     }
 
     pub(crate) fn of_good_files(

@@ -40,6 +40,8 @@ pub struct Options {
     /// The kinds and columns of tables; by default they are recognized.
     pub tables: Vec<TableStatement>,
     pub adjust: Adjust,
+    /// The recording will only be converted. It keeps its dividends and splits apart from its prices.
+    pub is_for_conversion: bool,
     /// The first time that is played, and the time after the last one. A bad row outside of them is left out.
     pub from: Option<Stamp>,
     pub to: Option<Stamp>,

@@ -30,6 +30,7 @@ use protocol::futures::{FUNDING_RATE_MAX, is_funding_rate};
 use protocol::{Amount, Price, Quantity, Side, Stamp};
 
 use crate::book::ENTRIES_MAX;
+use crate::corporate_actions::{Day, FileDays};
 use crate::part::Reading;
 use crate::time::TIME_MAX;
 
@@ -68,7 +69,7 @@ pub(super) struct Encoder {
 }
 
 impl Encoder {
-    pub(super) fn listing(&mut self, it: &Listing, reading: Reading) {
+    pub(super) fn listing(&mut self, it: &Listing, reading: &Reading) {
         for text in [&it.venue, &it.market, &it.symbol, &it.base, &it.quote] {
             self.text(text);
         }
@@ -91,11 +92,22 @@ impl Encoder {
                 self.number(time.0.into());
             }
         }
-        self.number(
-            u128::from(reading.is_adjusted)
-                + 2 * u128::from(reading.has_local_times)
-                + 4 * u128::from(reading.needs_originals),
-        );
+        self.number(reading.has_local_times.into());
+        self.number(reading.files.len() as u128);
+    }
+
+    pub(super) fn original(&mut self, file: &FileDays) {
+        for flag in [file.may_be_raw, file.is_adjusted, file.has_adjusted_close, file.is_no_stock] {
+            self.number(flag.into());
+        }
+        self.number(file.candle_ns.into());
+        for day in &file.days {
+            self.last.time = self.difference(self.last.time, day.first);
+            self.difference(day.first, day.last);
+            for number in [day.open, day.close, day.adjusted_close, day.dividend, day.split] {
+                self.difference(0, number);
+            }
+        }
     }
 
     pub(super) fn update(&mut self, update: &MarketUpdate) {
@@ -243,13 +255,48 @@ impl Decoder {
         Ok(it)
     }
 
-    pub(super) fn reading(&mut self, version: u32) -> Result<Reading> {
-        let bits: u8 = if version > 4 { self.number()? } else { 0 };
+    /// `next_original` reads the next frame of an original.
+    pub(super) fn reading(
+        &mut self,
+        mut next_original: impl FnMut() -> Result<FileDays>,
+    ) -> Result<Reading> {
         Ok(Reading {
-            is_adjusted: bits & 1 != 0,
-            has_local_times: bits & 2 != 0,
-            needs_originals: bits & 4 != 0,
+            has_local_times: self.flag()?,
+            files: (0..self.number::<u64>()?).map(|_| next_original()).collect::<Result<_>>()?,
         })
+    }
+
+    pub(super) fn original(&mut self) -> Result<FileDays> {
+        let mut file = FileDays {
+            may_be_raw: self.flag()?,
+            is_adjusted: self.flag()?,
+            has_adjusted_close: self.flag()?,
+            is_no_stock: self.flag()?,
+            candle_ns: self.number()?,
+            ..FileDays::default()
+        };
+        while !self.is_over() {
+            self.last.time = self.difference(self.last.time)?;
+            let day = Day {
+                first: self.last.time,
+                last: self.difference(self.last.time)?,
+                open: self.difference(0)?,
+                close: self.difference(0)?,
+                adjusted_close: self.difference(0)?,
+                dividend: self.difference(0)?,
+                split: self.difference(0)?,
+            };
+            ensure!(
+                day.first.max(day.last).max(file.candle_ns) < TIME_MAX,
+                "a day is out of bounds"
+            );
+            file.days.push(day);
+        }
+        Ok(file)
+    }
+
+    fn flag(&mut self) -> Result<bool> {
+        Ok(self.number::<u8>()? != 0)
     }
 
     fn coverage(&mut self) -> Result<ContractCoverage> {

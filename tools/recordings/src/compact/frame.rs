@@ -13,8 +13,9 @@
 //!   first price, book (0 levels, 1 orders, 2 generated levels, 3 none), min notional; the text exchangeInfo; from
 //!   version 2, the length of the longest candle; from version 3, the length of the shortest mark candle, then the
 //!   time ranges that have marks and those that have funding rates, each as a count and pairs of numbers; from
-//!   version 5, a number with 1 if the prices were adjusted, plus 2 if the times had no zone and count as UTC, plus 4
-//!   if only the originals can be joined with other files
+//!   version 5, the number 1 if the times had no zone and count as UTC, and the number of its frames of kind 5
+//! - 5, next: an original file of a symbol that has columns of dividends or splits: the fields of `FileDays`, and then
+//!   those of each day as differences. The updates are not adjusted for them
 //! - 2: updates
 //! - 3: an update with each complete book at `time`. A seek follows the headers and starts at the last such frame
 //!   before its target
@@ -35,6 +36,7 @@ pub(super) const LISTINGS: u32 = 1;
 pub(super) const UPDATES: u32 = 2;
 pub(super) const BOOKS: u32 = 3;
 pub(super) const END: u32 = 4;
+pub(super) const ORIGINAL: u32 = 5;
 
 const HEADER_BYTES: usize = 24;
 const _: () = assert!(HEADER_BYTES == 4 * size_of::<u32>() + size_of::<u64>());

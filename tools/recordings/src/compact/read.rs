@@ -10,7 +10,9 @@ use feed::update::{Change, Listing, MarketUpdate};
 use protocol::Stamp;
 
 use super::codec::Decoder;
-use super::frame::{BOOKS, END, FramePosition, Header, LISTINGS, MAGIC, UPDATES, VERSION, read};
+use super::frame::{
+    BOOKS, END, FramePosition, Header, LISTINGS, MAGIC, ORIGINAL, UPDATES, VERSION, read,
+};
 use crate::date::Zone;
 use crate::input::Input;
 use crate::part::{Part, Reading, UpdateIterator};
@@ -83,12 +85,23 @@ fn listings(file: &File, version: u32) -> Result<(Vec<Listing>, Vec<Reading>, Fr
     ensure!(header.kind == LISTINGS, "the symbols are missing");
     let (mut body, mut listings) = (Decoder::new(header.body(file)?), Vec::new());
     let mut readings = Vec::new();
+    let mut next = header.next;
+    let mut next_original = || {
+        let header = next.header(file)?;
+        ensure!(header.kind == ORIGINAL, "the dividends and splits are missing");
+        next = header.next;
+        Decoder::new(header.body(file)?).original()
+    };
     while !body.is_over() {
         ensure!(listings.len() < SYMBOLS_MAX, "more than {SYMBOLS_MAX} symbols");
         listings.push(body.listing(version)?);
-        readings.push(body.reading(version)?);
+        readings.push(if version > 4 {
+            body.reading(&mut next_original)?
+        } else {
+            Reading::default()
+        });
     }
-    Ok((listings, readings, header.next))
+    Ok((listings, readings, next))
 }
 
 fn damaged(input: &Input, offset: u64, error: &Error) -> Error {
@@ -101,7 +114,12 @@ impl Part for CompactFile {
     }
 
     fn reading(&self, listing: usize) -> Reading {
-        self.readings[listing]
+        let mut reading = self.readings[listing].clone();
+        for day in reading.files.iter_mut().flat_map(|file| &mut file.days) {
+            day.first = self.in_utc(Stamp(day.first)).0;
+            day.last = self.in_utc(Stamp(day.last)).0;
+        }
+        reading
     }
 
     fn end(&self) -> Option<u64> {

@@ -9,7 +9,7 @@ use feed::update::{Change, Listing, MarketUpdate};
 use protocol::Stamp;
 
 use super::codec::Encoder;
-use super::frame::{BOOKS, END, FramePosition, LISTINGS, MAGIC, UPDATES, VERSION};
+use super::frame::{BOOKS, END, FramePosition, LISTINGS, MAGIC, ORIGINAL, UPDATES, VERSION};
 use crate::book::{Book, snapshots};
 use crate::part::Reading;
 
@@ -40,10 +40,7 @@ impl<'a> Writer<'a> {
     ) -> Result<Writer<'a>> {
         file.write_all(&[MAGIC.as_slice(), &VERSION.to_le_bytes()].concat())?;
         let (mut body, books) = (Encoder::default(), vec![Book::default(); listings.len()]);
-        listings
-            .iter()
-            .zip(readings)
-            .for_each(|(listing, reading)| body.listing(listing, *reading));
+        listings.iter().zip(readings).for_each(|(listing, reading)| body.listing(listing, reading));
         let (place, time) = (FramePosition::FIRST, Stamp(0));
         let mut writer = Writer {
             file,
@@ -56,6 +53,10 @@ impl<'a> Writer<'a> {
             until: time,
         };
         writer.frame(LISTINGS)?;
+        for original in readings.iter().flat_map(|reading| &reading.files) {
+            writer.body.original(original);
+            writer.frame(ORIGINAL)?;
+        }
         Ok(writer)
     }
 

@@ -55,6 +55,7 @@ pub(super) fn read(
             is_no_stock,
             candle_ns: table.shape.conventions.interval.map_or(0, |interval| interval.0),
             days,
+            ..FileDays::default()
         });
     }
 }
