@@ -401,3 +401,30 @@ def test_extended_hours_show_that_candles_are_dated_by_their_end(binary, tmp_pat
         for path in paths:
             closes = closes_by_end(test, f"{path.stem}USD")
             assert all(closes[end] == close for end, close in expected.items() if end % 3_600_000 == 0)
+
+
+def weeks_of_yahoo(folder, header):
+    path = folder / "BOLT.csv"
+    more = header.count(",") - 1
+    path.write_text("\n".join([header, *(f"{day}{f',{price}' * more},9000" for day, price in numbered(MONDAYS))]))
+    return path
+
+
+YAHOO_HEADERS = ["Date,Open,High,Low,Close,Adj Close,Volume", "Date,Close,High,Low,Open,Volume"]
+
+
+@pytest.mark.parametrize("is_converted", [False, True])
+@pytest.mark.parametrize("header", YAHOO_HEADERS)
+def test_only_the_mondays_of_yahoo_begin_their_weeks_beside_other_symbols(binary, tmp_path, header, is_converted):
+    yahoo = weeks_of_yahoo(tmp_path, header)
+    yahoo = convert(binary, yahoo) if is_converted else yahoo
+    days = write(tmp_path, numbered(DAYS), name="COIL")
+    resampled = write(tmp_path, numbered(MONDAYS))
+    assert opens(binary, resampled, write(tmp_path, numbered(MONDAYS), name="DYNE"), "--stocks")[MONDAYS[2]] == 102
+    for other in [days, yahoo]:
+        assert "ACME: the row of" in refusal(binary, resampled, other, "--stocks")
+    for arguments in [[days], [resampled, "--dated-by", "last"]]:
+        with backtest(binary, yahoo, *arguments, "--stocks") as test:
+            assert candles(test, symbol="BOLTUSD")[MONDAYS[2] + timedelta(days=1)][0] == 102
+            if resampled in arguments:
+                assert candles(test)[MONDAYS[2] + timedelta(days=1)][0] == 103

@@ -52,6 +52,8 @@ pub(crate) struct Dating<'a> {
     /// The times had no zone, and were read as UTC.
     pub(crate) has_local_times: bool,
     pub(crate) dated_by: Option<DatedBy>,
+    /// Mondays begin their weeks if the dates also allow the opposite.
+    pub(crate) mondays_begin: bool,
 }
 
 impl Dating<'_> {
@@ -137,7 +139,7 @@ impl Dating<'_> {
         let shown = match (fits(DatedBy::First), fits(DatedBy::Last)) {
             (true, false) => Some(DatedBy::First),
             (false, true) if finished.iter().all(may_end_week) => Some(DatedBy::Last),
-            (true, true) if usual == MONDAY => Some(DatedBy::First),
+            (true, true) if usual == MONDAY && self.mondays_begin => Some(DatedBy::First),
             _ => None,
         };
         let dated_by = self.decide(shown, "week", weeks)?;

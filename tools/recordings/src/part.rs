@@ -51,6 +51,8 @@ pub(crate) trait Part: Send + Sync {
 pub(crate) struct Reading {
     /// Its times had no zone, and were read as UTC.
     pub(crate) has_local_times: bool,
+    /// It has weeks from Yahoo, whose Mondays begin them.
+    pub(crate) has_yahoo_weeks: bool,
     /// What they say about dividends and splits. The converted prices are not scaled, so that they join any other file.
     pub(crate) files: Vec<FileDays>,
 }
@@ -72,6 +74,8 @@ pub(crate) struct Findings {
     pub(crate) rejections: Vec<Error>,
     /// What the files say about dividends and splits, by the symbol without separators.
     pub(crate) days: BTreeMap<String, Vec<FileDays>>,
+    /// The symbols that have weeks from Yahoo, likewise without separators.
+    pub(crate) with_yahoo_weeks: BTreeSet<String>,
     /// Some file has times of day without a zone, and none was given.
     pub(crate) has_local_times: bool,
     /// Some file has other times than those.

@@ -181,7 +181,13 @@ impl Recording {
         dated_by: Option<DatedBy>,
     ) -> Result<()> {
         assert_eq!(fits.len(), self.listings.len());
-        self.sessions = sessions::of_fits(&self.listings, fits, self.has_local_times, dated_by)?;
+        self.sessions = sessions::of_fits(
+            &self.listings,
+            &self.readings,
+            fits,
+            self.has_local_times,
+            dated_by,
+        )?;
         let first = self.open_parts(Stamp(0), None)?.next();
         self.start = first.transpose()?.map_or(self.start, |update| update.time);
         self.check_grid()
@@ -426,10 +432,12 @@ impl Recording {
     fn reading(&self, index: usize, options: &Options, findings: &mut Findings) -> Reading {
         let listing = &self.listings[index];
         let mut files = findings.days.remove(&bare(&listing.symbol)).unwrap_or_default();
+        let mut has_yahoo_weeks = findings.with_yahoo_weeks.contains(&bare(&listing.symbol));
         for (part, named) in self.parts.iter().enumerate() {
             let mut indices = named.listing_indices.iter();
             let Some(own) = indices.position(|own| *own == Some(index)) else { continue };
             let converted = named.part.reading(own);
+            has_yahoo_weeks |= converted.has_yahoo_weeks;
             for file in converted.files {
                 files.push(FileDays { name: named.name.clone(), converted_to: Some(part), ..file });
             }
@@ -441,7 +449,11 @@ impl Recording {
         for file in &mut files {
             file.may_be_raw |= options.adjust == Adjust::AlsoByJumps;
         }
-        Reading { has_local_times: findings.has_local_times && !findings.has_other_times, files }
+        Reading {
+            has_local_times: findings.has_local_times && !findings.has_other_times,
+            has_yahoo_weeks,
+            files,
+        }
     }
 
     pub(crate) fn of_good_files(

@@ -17,7 +17,7 @@ use crate::formats::row::{Name, Notes, Reader, Row, filtered};
 use crate::formats::{BAD_ROW, Format};
 use crate::input::Input;
 use crate::part::Findings;
-use crate::symbol::Options;
+use crate::symbol::{Options, bare};
 use crate::time::shown;
 
 /// In a file that is ordered by id, times may be out of order by this much.
@@ -249,6 +249,9 @@ impl Source {
     fn describe(&self, options: &Options, scan: &mut Scan, findings: &mut Findings) {
         findings.has_local_times |= self.format.is_utc_assumed();
         findings.has_other_times |= !self.format.is_utc_assumed();
+        if self.format.has_yahoo_weeks() {
+            findings.with_yahoo_weeks.extend(self.names.iter().map(|name| bare(&name.symbol)));
+        }
         let lacks_sides = self.surveys.iter().any(|survey| survey.lacks_sides);
         for (applies, note) in
             [(self.format.is_utc_assumed(), UTC_ASSUMED), (lacks_sides, SIDES_GUESSED)]

@@ -93,6 +93,7 @@ impl Encoder {
             }
         }
         self.number(reading.has_local_times.into());
+        self.number(reading.has_yahoo_weeks.into());
         self.number(reading.files.len() as u128);
     }
 
@@ -262,6 +263,7 @@ impl Decoder {
     ) -> Result<Reading> {
         Ok(Reading {
             has_local_times: self.flag()?,
+            has_yahoo_weeks: self.flag()?,
             files: (0..self.number::<u64>()?).map(|_| next_original()).collect::<Result<_>>()?,
         })
     }

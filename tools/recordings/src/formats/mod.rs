@@ -44,6 +44,7 @@ mod yahoo;
 use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Result;
+use protocol::DAY_NS;
 
 use crate::corporate_actions::FileDays;
 use crate::input::Input;
@@ -184,6 +185,12 @@ impl Format {
         let names = Names::new(input, &shape.columns, self.symbol(input, options)?, options);
         action_columns::read(input, Table::open(input, shape.clone())?, names, days);
         Ok(())
+    }
+
+    /// Whether it has candles of more than a day under Yahoo's own header.
+    pub(crate) fn has_yahoo_weeks(&self) -> bool {
+        self.interval().is_some_and(|interval| interval.0 > DAY_NS)
+            && self.shape().is_some_and(|shape| yahoo::is_own_header(&shape.columns))
     }
 
     pub(crate) fn has_action_columns(&self) -> bool {

@@ -1,6 +1,7 @@
-//! Yahoo Finance gives the volume of a coin in the quote currency, and that of a share in shares.
+//! The tickers and headers of Yahoo Finance. It gives the volume of a coin in the quote currency.
 
 use super::columns::Columns;
+use super::layout::Column;
 
 const CURRENCIES: [&str; 7] = ["USD", "EUR", "GBP", "JPY", "CAD", "AUD", "INR"];
 /// Columns that only Yahoo and yfinance write.
@@ -20,12 +21,22 @@ pub(super) fn is_no_stock(name: &str) -> bool {
     is_coin(name) || ["=X", "=F", "^"].iter().any(|mark| name.to_ascii_uppercase().contains(mark))
 }
 
+/// Whether only Yahoo writes this header. yfinance's `download` sorts the prices by their names.
+pub(super) fn is_own_header(columns: &Columns) -> bool {
+    let by_name = [Column::Close, Column::High, Column::Low, Column::Open];
+    has_own_columns(columns) || by_name.map(|column| columns.position(column)).is_sorted()
+}
+
 /// Whether the header is Yahoo's. Its shortest form is common, and counts only with a large whole volume.
 pub(super) fn is_header(columns: &Columns, first_volume: &[u8]) -> bool {
     let has = |name: &&str| columns.names.iter().any(|it| it == name);
     let whole = first_volume.strip_suffix(b".0").unwrap_or(first_volume);
     let is_shortest = columns.names.len() == 6 && ["Date", "Volume"].iter().all(has);
-    columns.symbol.is_some()
-        || OWN_COLUMNS.iter().any(has)
+    has_own_columns(columns)
         || is_shortest && whole.len() > 6 && whole.iter().all(u8::is_ascii_digit)
+}
+
+fn has_own_columns(columns: &Columns) -> bool {
+    columns.symbol.is_some()
+        || columns.names.iter().any(|name| OWN_COLUMNS.contains(&name.as_str()))
 }
