@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use csv::{ByteRecord, StringRecord};
 use csv_core::{ReadFieldResult, ReaderBuilder, Terminator};
 
-pub(crate) const SEPARATORS: &[u8] = b",;\t|";
+const SEPARATORS: &[u8] = b",;\t|";
 
 /// The last byte of each line of a file that begins with `head`. Some Mac programs end lines with CR only.
 pub(crate) fn line_end(head: &[u8]) -> u8 {

@@ -14,7 +14,7 @@ use super::layout::{Column, Layout, Publisher};
 use super::number::is_number;
 use super::proposal::{Detection, Proposal, Statements, advice, propose};
 use super::records::{RECORD_BYTES_MAX, Records, TOO_LONG, time_in};
-use crate::cells::{SEPARATORS, Splitter, bare, line_end, separators};
+use crate::cells::{Splitter, bare, line_end, separators};
 use crate::date::WrittenTime;
 
 /// The maximum number of lines before the header or the first row.
@@ -56,12 +56,15 @@ pub(super) fn detect(head: &[u8], statements: &Statements) -> Detection<Dialect>
     let mut incomplete = None;
     let mut advice = None;
     for (at, line) in lines.iter().enumerate().take(TITLE_LINES_MAX) {
+        let mut begins_with_unix_time = false;
         for separator in separators(line) {
             let head = heads.entry(separator).or_insert_with(|| {
                 let mut splitter = Splitter::new(separator);
                 let records = lines.iter().map(|line| splitter.split(line)).collect();
                 Head { lines: &lines, records, separator, line_end, statements }
             });
+            let time = head.cells(at).first().and_then(|cell| time_in(cell));
+            begins_with_unix_time |= matches!(time, Some(WrittenTime::Utc(_)));
             let detection = match head.with_header(at) {
                 Detection::Unknown(_) => {
                     head.without_header(at, first_row.unwrap_or(at), incomplete.is_some())
@@ -77,12 +80,8 @@ pub(super) fn detect(head: &[u8], statements: &Statements) -> Detection<Dialect>
             }
         }
         // A damaged row must not be mistaken for a title.
-        let is_unix_time = |cell: &[u8]| {
-            cell.len() < line.len() && matches!(time_in(cell), Some(WrittenTime::Utc(_)))
-        };
-        if 2 * line.iter().filter(|it| it.is_ascii_digit()).count() > line.len()
-            || line.split(|it| SEPARATORS.contains(it)).next().is_some_and(is_unix_time)
-        {
+        let digits = line.iter().filter(|byte| byte.is_ascii_digit()).count();
+        if 2 * digits > line.len() || begins_with_unix_time {
             first_row.get_or_insert(at);
         }
     }
