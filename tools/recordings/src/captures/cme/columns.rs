@@ -151,7 +151,7 @@ pub(super) fn number(what: &str, text: &str, min: u64, max: u64) -> Result<u64, 
 }
 
 /// Nanoseconds since 1970, as a number or written out in UTC: `2023-12-25T14:00:00.000000001Z`.
-pub(crate) fn time(text: &str) -> Result<u64, String> {
+pub(super) fn time(text: &str) -> Result<u64, String> {
     if !text.contains('-') {
         return number("ts_recv", text, 0, TIME_MAX);
     }

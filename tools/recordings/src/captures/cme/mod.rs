@@ -24,7 +24,6 @@ use super::report::Report;
 use anyhow::{Result, bail};
 use causes::Cause;
 use cli_support::progress::Progress;
-pub(crate) use columns::time;
 use format::{Events, RowLocation};
 use replay::{Auctions, Replay, Tally};
 use std::io::Write;

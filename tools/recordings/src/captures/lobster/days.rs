@@ -5,15 +5,17 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Result, anyhow, bail};
 use feed::update::Listing;
-use protocol::{DAY_NS, HOUR_NS};
+use protocol::DAY_NS;
+use protocol::date::parse_day;
 
 use super::format::{PairReader, Step, price};
 use super::replay::Replay;
 use super::{RUN_LENGTH_MAX, is_same_aggressor};
-use crate::captures::cme;
 use crate::captures::flow::{Clock, ReplayStep, ReplayedEvent, Scan};
 use crate::captures::listing::{CENT, PriceStats, found};
+use crate::date::Zone;
 use crate::lines;
+use crate::time::TIME_MAX;
 
 /// A message file and its book file, or an archive with both.
 type Pair = (PathBuf, Option<PathBuf>);
@@ -159,16 +161,11 @@ fn pairs(paths: &[PathBuf]) -> Result<Vec<Pair>> {
     })
 }
 
-/// Returns this day's midnight in New York. Clocks change on Sundays, when there is no trading.
+/// Returns this day's midnight in New York, by the clocks of its noon.
 fn midnight_ns(date: &str) -> Option<u64> {
-    let day_of = |date: &str| Some(cme::time(&format!("{date}T00:00:00Z")).ok()? / DAY_NS);
-    let (day, year) = (day_of(date)?, date.get(..4)?);
-    // Day 3 was a Sunday.
-    let sunday_from =
-        |first: &str| day_of(&format!("{year}-{first}")).map(|day| day + (10 - day % 7) % 7);
-    let (begin, end) = if year < "2007" { ("04-01", "10-25") } else { ("03-08", "11-01") };
-    let is_summer = (sunday_from(begin)?..sunday_from(end)?).contains(&day);
-    Some(day * DAY_NS + if is_summer { 4 } else { 5 } * HOUR_NS)
+    let noon_ns = parse_day(date).filter(|day| *day < TIME_MAX / DAY_NS)? * DAY_NS + DAY_NS / 2;
+    let [utc_ns, _] = "America/New_York".parse::<Zone>().ok()?.utc(noon_ns)?;
+    Some(utc_ns - DAY_NS / 2)
 }
 
 #[cfg(test)]
@@ -177,7 +174,7 @@ mod tests {
 
     #[test]
     fn new_york_is_four_hours_behind_in_summer_and_five_in_winter() {
-        let behind = |date| midnight_ns(date).unwrap() % DAY_NS / HOUR_NS;
+        let behind = |date| midnight_ns(date).unwrap() % DAY_NS / protocol::HOUR_NS;
         assert_eq!(
             ["2012-03-10", "2012-03-11", "2012-11-03", "2012-11-04"].map(behind),
             [5, 4, 4, 5]
