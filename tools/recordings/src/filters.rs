@@ -20,8 +20,7 @@ pub(crate) fn add(
     is_futures: bool,
     findings: &mut Findings,
 ) -> Result<()> {
-    let catalogs = files.iter().map(|file| read(file).with_context(|| file.to_string()));
-    let catalogs = catalogs.collect::<Result<Vec<_>>>()?;
+    let catalogs = files.iter().map(read_catalog).collect::<Result<Vec<_>>>()?;
     if catalogs.is_empty() {
         return Ok(());
     }
@@ -40,11 +39,14 @@ pub(crate) fn add(
     Ok(())
 }
 
-fn read(file: &Input) -> Result<Catalog> {
-    let mut bytes = Vec::new();
-    file.stream()?.take(FILE_BYTES_MAX).read_to_end(&mut bytes)?;
-    let json = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&bytes);
-    Catalog::read(json).context("not a whole exchangeInfo response: download it again")
+pub(crate) fn read_catalog(file: &Input) -> Result<Catalog> {
+    let mut json = Vec::new();
+    let read =
+        file.stream().and_then(|stream| Ok(stream.take(FILE_BYTES_MAX).read_to_end(&mut json)?));
+    read.with_context(|| file.to_string())?;
+    Catalog::read(&json).with_context(|| {
+        format!("{file}: no complete response of Binance's exchangeInfo or Bitget's symbols; download it again")
+    })
 }
 
 fn pair(listing: &Listing) -> String {

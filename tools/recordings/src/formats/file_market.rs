@@ -1,6 +1,6 @@
 //! Infers a file's venue and market, spot or futures, from its name and its folders.
 
-use percent_encoding::percent_decode_str;
+use feed::url;
 
 use super::layout::Column;
 use super::vocabulary::means;
@@ -68,7 +68,7 @@ pub(super) fn in_partition(input: &Input, column: Column) -> Option<String> {
     let path = std::path::absolute(&input.path).ok()?;
     path.ancestors().skip(1).find_map(|folder| {
         let (name, value) = folder.file_name()?.to_str()?.split_once('=')?;
-        let value = percent_decode_str(value).decode_utf8().ok()?;
+        let value = url::decoded(value)?;
         (means(name, column) && !value.is_empty()).then(|| value.to_uppercase())
     })
 }

@@ -5,16 +5,15 @@
 
 use std::collections::HashMap;
 use std::fmt::Write as _;
-use std::fs::File;
-use std::io::{BufRead, BufReader, Read as _, Write};
+use std::io::{BufRead, Read as _, Write};
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, bail};
 use cli_support::escaped::Escaped;
+use cli_support::open;
 use feed::adapter::{Depth, ParsedMessage, Quote};
 use feed::book::{Book, write_as_written};
 use feed::session::Source;
-use flate2::read::MultiGzDecoder;
 use marketdata::Imbalance;
 use protocol::{MILLISECOND_NS, Side, hex};
 use serde_json::{Map, Value, json};
@@ -75,9 +74,8 @@ impl Expectations {
     /// Opens both files of the prefix.
     pub fn open(prefix: &Path) -> Result<Expectations> {
         let rows = with_end(prefix, ".obi.csv.gz");
-        let file = File::open(&rows).with_context(|| rows.display().to_string())?;
-        let lines = BufReader::new(MultiGzDecoder::new(BufReader::new(file)));
-        let (form, rows) = read_rows(lines).with_context(|| rows.display().to_string())?;
+        let read = open::stream(&rows).and_then(read_rows);
+        let (form, rows) = read.with_context(|| rows.display().to_string())?;
         let path = with_end(prefix, ".summary.json");
         let summary = read_summary(&path).with_context(|| path.display().to_string())?;
         Ok(Expectations {
@@ -242,10 +240,7 @@ fn read_rows(mut lines: impl BufRead) -> Result<(RowLayout, Rows)> {
 }
 
 fn read_summary(path: &Path) -> Result<Map<String, Value>> {
-    let mut text = Vec::new();
-    File::open(path)?.take(SUMMARY_BYTES_MAX).read_to_end(&mut text)?;
-    ensure!((text.len() as u64) < SUMMARY_BYTES_MAX, "longer than {SUMMARY_BYTES_MAX} bytes");
-    match serde_json::from_slice(&text)? {
+    match serde_json::from_slice(&open::bytes(path, SUMMARY_BYTES_MAX)?)? {
         Value::Object(summary) => Ok(summary),
         _ => bail!("no JSON object"),
     }

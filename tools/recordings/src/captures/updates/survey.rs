@@ -2,12 +2,10 @@
 //! Numbers here are in units of 10^-12.
 
 use std::collections::BTreeMap;
-use std::io::Read;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
-use anyhow::{Context, Result, anyhow, bail};
+use anyhow::{Context, Result, anyhow};
 use cli_support::escaped::Escaped;
-use cli_support::open;
 use feed::book::Scales;
 use feed::decimal::Decimal;
 use feed::description::{Catalog, Description};
@@ -19,9 +17,9 @@ use protocol::feed::{FEED_SCALE_MAX, FeedEvent, FeedLevelChanged, FeedSourceDefi
 use super::feeds::{FeedReplay, SessionOutput, is_description, name};
 use crate::captures::flow::Scan;
 use crate::captures::listing::{divisor, split_symbol};
+use crate::filters::read_catalog;
+use crate::input::Input;
 
-/// The size limit of a symbol metadata file. Binance's has about 20 MiB with all symbols.
-const DESCRIPTION_BYTES_MAX: u64 = 128 << 20;
 /// The largest tick and lot that are inferred from the data.
 const ONE: u128 = 10_u128.pow(FEED_SCALE_MAX as u32);
 /// With this many levels and trades, a common divisor of their numbers is no coincidence.
@@ -29,7 +27,7 @@ const NUMBERS_MIN: u64 = 1_000;
 
 pub(super) fn listings(paths: &[PathBuf], scan: &mut Scan) -> Result<Vec<Listing>> {
     let named = paths.iter().filter(|path| is_description(path));
-    let named = named.map(|path| catalog(path).with_context(|| path.display().to_string()));
+    let named = named.map(|path| read_catalog(&Input { path: path.clone(), member: None }));
     let named: Vec<Catalog> = named.collect::<Result<_>>()?;
     let (mut feeds, mut survey) = (FeedReplay::open(paths)?, Survey::default());
     survey.read(&mut feeds, scan)?;
@@ -51,17 +49,6 @@ pub(super) fn listings(paths: &[PathBuf], scan: &mut Scan) -> Result<Vec<Listing
         })
     });
     listings.collect()
-}
-
-fn catalog(path: &Path) -> Result<Catalog> {
-    let mut text = String::new();
-    open::stream(path)?.take(DESCRIPTION_BYTES_MAX).read_to_string(&mut text)?;
-    if text.len() as u64 == DESCRIPTION_BYTES_MAX {
-        bail!("longer than {DESCRIPTION_BYTES_MAX} bytes; ask the venue for fewer symbols");
-    }
-    Catalog::read(text.trim_start_matches('\u{feff}').as_bytes()).context(
-        "no complete response of Binance's exchangeInfo or Bitget's symbols; download it again",
-    )
 }
 
 #[derive(Default)]
