@@ -130,12 +130,10 @@ impl Events {
     fn row(&mut self) -> Result<Option<Row>> {
         loop {
             if let Some(cells) = self.lines.next_cells()? {
-                let location = RowLocation { file: self.file, line: 0 };
+                let location = RowLocation { file: self.file, line: self.lines.number() };
                 let row = parse(&cells, &mut self.columns, location);
-                let row = row.map_err(|what| self.lines.error(what))?;
                 self.rows += 1;
-                let location = RowLocation { line: self.lines.number(), ..location };
-                return Ok(Some(Row { location, ..row }));
+                return row.map(Some).map_err(|what| self.lines.error(what));
             }
             let Some(file) = self.waiting.pop_front() else { return Ok(None) };
             self.lines = Lines::open(&file, Kind::CmeMbo)?;

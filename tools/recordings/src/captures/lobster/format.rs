@@ -19,8 +19,6 @@ const SECONDS_MAX: u64 = 1_000_000;
 /// The maximum decimal places of a second: more than any recording has.
 const FRACTION_DIGITS_MAX: usize = 18;
 const COLUMNS_PER_LEVEL: usize = 4;
-/// An optional seventh column names the participant that entered the order.
-const MESSAGE_COLUMNS: std::ops::RangeInclusive<usize> = 6..=7;
 /// Units of a [`Price`] in 10^-4 dollars.
 const PRICE_UNIT: u64 = SCALE / 10_000;
 
@@ -166,11 +164,9 @@ impl PairReader {
     }
 
     pub(super) fn next(&mut self) -> Result<Option<Step>> {
-        let step = self.ahead.take();
-        if step.is_some() {
-            self.ahead = self.read()?;
-        }
-        Ok(step)
+        let Some(step) = self.take() else { return Ok(None) };
+        self.read_ahead()?;
+        Ok(Some(step))
     }
 
     /// The infallible half of [`PairReader::next`]. [`PairReader::read_ahead`] is the other half.
@@ -223,12 +219,12 @@ fn depth_in_name(name: &str) -> Option<usize> {
 
 fn parse_message(cells: &StringRecord) -> Result<Message, String> {
     let columns = Vec::from_iter(cells);
-    let &[time, kind, name, size, price, direction, ..] = columns.as_slice() else {
-        return Err(message_columns(columns.len()));
+    // An optional seventh column names the participant that entered the order.
+    let (&[time, kind, name, size, price, direction]
+    | &[time, kind, name, size, price, direction, _]) = columns.as_slice()
+    else {
+        return Err(format!("{} columns; a message has 6 or 7", columns.len()));
     };
-    if !MESSAGE_COLUMNS.contains(&columns.len()) {
-        return Err(message_columns(columns.len()));
-    }
     let time = parse_time(time)?;
     let name = integer("order id", name)?;
     let (size, price) = (integer("size", size)?, integer("price", price)?);
@@ -246,10 +242,6 @@ fn parse_message(cells: &StringRecord) -> Result<Message, String> {
         other => return Err(format!("type `{other}`; 1 to 7 are known")),
     };
     Ok(Message { time, kind })
-}
-
-fn message_columns(count: usize) -> String {
-    format!("{count} columns; a message has 6 or 7")
 }
 
 fn parse_change(name: i64, size: i64, price: i64, direction: i64) -> Result<OrderChange, String> {
