@@ -324,7 +324,7 @@ impl Session {
         let silence = now.saturating_sub(connection.received_ns);
         if silence >= connection.options.stale_ns && !connection.is_stale {
             connection.is_stale = true;
-            let reason = format!("nothing for {} s", silence / SECOND_NS);
+            let reason = format!("nothing for at least {} s", silence / SECOND_NS);
             for source in self.sources.iter_mut().filter(|it| it.state == FeedState::Synced) {
                 set_state(source, FeedState::Stale, &reason, sink);
             }

@@ -450,7 +450,7 @@ fn a_silent_connection_is_pinged_then_stale_then_closed() {
     harness.later(25);
     assert_eq!(
         (harness.state(), harness.source().reason()),
-        (FeedState::Stale, "nothing for 25 s")
+        (FeedState::Stale, "nothing for at least 25 s")
     );
     harness.text(spot(11, 11, "5@99/"));
     assert_eq!((harness.state(), harness.book().as_str()), (FeedState::Synced, "5@99 1@98/1@101"));

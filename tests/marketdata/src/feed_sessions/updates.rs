@@ -188,7 +188,7 @@ fn an_unreadable_message_loses_the_book_until_it_is_shown_to_be_right() {
 fn a_stale_book_does_not_come_back_with_the_message_that_shows_a_gap() {
     let mut it = Pipeline::synced();
     it.now += 30 * SECOND;
-    assert_eq!(it.input(Input::Tick), "0 stale: nothing for 30 s");
+    assert_eq!(it.input(Input::Tick), "0 stale: nothing for at least 30 s");
     assert_eq!(it.update(12, "/"), "0 resyncing: gap: expected 11, found 12");
 }
 
