@@ -364,9 +364,14 @@ def test_a_snapshot_of_the_same_update_is_compared_with_the_book_that_it_replace
 
 
 def test_a_venue_that_accepts_the_subscriptions_and_sends_nothing_is_unusable(binary, venue, tmp_path):
+    def change_for_good():
+        """Trading alone brings the book back to that of the first snapshot at every fifth update."""
+        wait_for_start(venue)
+        venue.update({99: "3"})
+
     venue.alter = lambda text: None
     with venue.trading():
-        status, lines, _ = check(binary, tmp_path, venue.urls, VENUES)
+        status, lines, _ = check(binary, tmp_path, venue.urls, VENUES, change_for_good)
     assert status == 1 and all("UNUSABLE" in line for line in lines), lines
 
 
