@@ -166,10 +166,10 @@ pub(super) fn key_number<N: std::str::FromStr>(
 }
 
 pub(super) fn key_units(words: &mut Words<'_>, key: &str) -> ParseResult<u64> {
-    match words.take(key) {
-        true => parse_decimal(words.next("a number")?),
-        false => Err(format!("`{key}` is missing")),
+    if !words.take(key) {
+        return Err(format!("`{key}` is missing"));
     }
+    parse_decimal(words.next("a number")?)
 }
 
 pub(super) fn key_rate(words: &mut Words<'_>, key: &str) -> ParseResult<u32> {
