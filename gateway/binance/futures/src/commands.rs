@@ -212,10 +212,14 @@ pub(crate) fn place_algo(state: &OrderState, call: &Call<'_>) -> ActionsResult {
     one(shortest(plain, extended))
 }
 
-pub(crate) fn cancel_algo(_: &OrderState, call: &Call<'_>) -> ActionsResult {
+pub(crate) fn cancel_algo(state: &OrderState, call: &Call<'_>) -> ActionsResult {
     let (algo, client_algo_id) = read::identifiers(call.params, "algoId", "clientAlgoId")?;
-    let account = call.account()?;
-    one(CancelAlgoOrder { envelope: call.envelope(), account, algo: AlgoId(algo), client_algo_id })
+    // The engine's rejection would be listed as one of spot, without the request's id.
+    if state.market.contracts().next().is_none() {
+        return Err(ApiError::new(-2011, "Unknown order sent."));
+    }
+    let (envelope, account) = (call.envelope(), call.account()?);
+    one(CancelAlgoOrder { envelope, account, algo: AlgoId(algo), client_algo_id })
 }
 
 pub(crate) fn cancel_all_algos(state: &OrderState, call: &Call<'_>) -> ActionsResult {
