@@ -20,7 +20,6 @@ use protocol::synthetic::PlayTrades;
 use protocol::{
     Command, Envelope, InstrumentId, InstrumentStatus, MINUTE_NS, Price, SECOND_NS, Stamp,
 };
-use status::FollowState;
 use tokio::time::MissedTickBehavior;
 
 use crate::admin;
@@ -79,7 +78,6 @@ fn can_send(gateway: &Gateway) -> bool {
 
 /// Sends the prices that are due, and waits until they are executed.
 async fn play_due(gateway: &Gateway, schedule: &mut Schedule, is_awaited: bool) {
-    schedule.has_standby = has_standby(gateway);
     let taken = gateway.current_views().map(|core| (schedule.take_due(&core), now(&core)));
     // If the log cannot be read, the gateway stops.
     let Ok((due, time)) = taken else { return };
@@ -98,11 +96,6 @@ async fn play_due(gateway: &Gateway, schedule: &mut Schedule, is_awaited: bool) 
     while is_awaited && gateway.order_threads.iter().any(has_earlier_order) {
         tokio::time::sleep(Duration::from_millis(1)).await;
     }
-}
-
-fn has_standby(gateway: &Gateway) -> bool {
-    let standbys = gateway.host.site.as_ref().and_then(|site| site.state().standbys);
-    standbys.iter().flatten().any(|standby| standby.state == FollowState::Following)
 }
 
 /// Blocks until all generated markets have a current book, or for two seconds.
@@ -171,8 +164,6 @@ struct Schedule {
     /// The instruments with open orders, and the second in which they were collected.
     with_orders: BTreeSet<InstrumentId>,
     collected: u64,
-    /// A standby cannot play, and its clients may read any symbol.
-    has_standby: bool,
 }
 
 impl Schedule {
@@ -233,7 +224,6 @@ impl Schedule {
         let has_positions =
             instrument.contract.as_ref().is_some_and(|terms| !terms.positions.is_empty());
         has_moved
-            || self.has_standby
             || instrument.definition.status.is_auction()
             || has_missed_minute
             || has_positions

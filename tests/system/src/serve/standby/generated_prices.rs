@@ -1,43 +1,21 @@
-//! A standby cannot play generated prices. Its primary plays them all, and without one they keep their own time.
+//! A standby cannot play generated prices, so it gives the old ones their own time.
 
 use super::*;
-use crate::serve::generated_reads::{leave_unread, server_second};
+use crate::serve::generated_reads::leave_unread;
 
-fn primary_and_standby(sites: &Sites) -> [Server; 2] {
+#[test]
+fn no_reading_is_later_than_the_last_generated_trade() {
+    let sites = Sites::new(2);
     let demo = |node: usize| {
         let folder = sites.folder.path().join(node.to_string());
         fs::create_dir_all(&folder).unwrap();
         sites.listening(node, Setting::demo(&folder).with(&["--symbols", "SOLUSDT,SOLUSDT.P"]))
     };
-    let primary = demo(1).start();
+    let _primary = demo(1).start();
     copy_key(&demo(1), &demo(2));
     let standby = demo(2).set("standby.of", &sites.addresses(2, &[1])[0]).start();
     wait_for(&standby, "/api/v3/trades?symbol=SOLUSDT", "price");
     wait_for(&standby, "/fapi/v1/trades?symbol=SOLUSDT", "price");
-    [primary, standby]
-}
-
-#[test]
-fn a_symbol_that_only_the_standby_reads_is_played_each_second() {
-    let sites = Sites::new(2);
-    let [_primary, standby] = primary_and_standby(&sites);
-    let mut http = Http::new(&standby.http);
-    let began = server_second(&mut http);
-    for api in ["api/v3", "fapi/v1"] {
-        until("trades in two successive seconds", || {
-            let trades = http.get(&format!("/{api}/trades?symbol=SOLUSDT")).ok();
-            let times = rows(&trades).iter().map(|trade| trade["time"].as_u64().unwrap());
-            let seconds = BTreeSet::from_iter(times.map(|time| time / 1_000));
-            seconds.range(began..).any(|second| seconds.contains(&(second + 1)))
-        });
-    }
-}
-
-#[test]
-fn no_reading_is_later_than_the_last_generated_trade() {
-    let sites = Sites::new(2);
-    let [primary, standby] = primary_and_standby(&sites);
-    primary.stop();
     let mut http = Http::new(&standby.http);
     leave_unread(&mut http);
     for (route, api, time) in [
