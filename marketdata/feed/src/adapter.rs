@@ -131,8 +131,6 @@ impl Sink for CollectingSink {
 /// The cause of a source's change of state or reset, where a listener needs more than the feed log's reason text.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Cause {
-    /// The connection has closed while the book was at this update, and nothing had cast doubt on it.
-    Disconnected { update: u64 },
     /// This update needs more decimal places, so the whole book is published again. That is no snapshot.
     WiderScales { update: u64 },
     /// The venue's checksum differs, or an update has crossed the book.

@@ -253,11 +253,6 @@ impl Session {
         self.connection.closing = false;
         (self.connection.renewal_reason, self.connection.is_renewing) = (None, false);
         for source in &mut self.sources {
-            let is_trusted =
-                source.is_synced() && !source.idle.is_suspected && source.suspect_until.is_none();
-            if let Some(committed) = source.committed.filter(|_| is_trusted) {
-                sink.cause(source.id, Cause::Disconnected { update: committed.update });
-            }
             source.last = None;
             source.seen = None;
             source.retry_at = None;

@@ -1,8 +1,7 @@
 //! The comparison of a followed book with that of a new connection, at the same update.
 //!
 //! The followed feed repairs its book with snapshots, after which that comparison cannot show an earlier error. So each of
-//! them is compared with the book that it replaces. Only a disconnect excuses a difference: unlike a gap, it does not
-//! depend on the updates or on how the feed applies them.
+//! them is compared with the book that it replaces.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
@@ -39,10 +38,6 @@ pub(super) struct BookComparison {
     is_loading_snapshot: bool,
     /// The updates that reset the followed book only to widen its scales, until they are applied.
     pub(super) widening_updates: BTreeSet<u64>,
-    /// The followed book's update when its connection closed, until the next snapshot.
-    pub(super) disconnected_at: Option<u64>,
-    /// The snapshot of the last reconnect, if it had other levels. Earlier updates are not compared.
-    reconnected_at: Option<u64>,
     /// The first update of the followed book that a snapshot of another update has replaced with other levels.
     replaced: Option<u64>,
     result: Option<Finding>,
@@ -101,7 +96,6 @@ impl BookComparison {
         new.is_snapshot = std::mem::take(&mut self.is_loading_snapshot) && !is_widened;
         if let Some(old) = self.followed.take() {
             let update = old.book.update;
-            let has_reconnected = self.disconnected_at.take_if(|at| *at == update).is_some();
             if update != 0 && update == new.book.update {
                 // It was reloaded, or a snapshot was merged into it.
                 new.is_snapshot = old.is_snapshot;
@@ -109,11 +103,7 @@ impl BookComparison {
                     self.differs(update, &difference);
                 }
             } else if new.is_snapshot && compare(&old, &new).is_err() {
-                if has_reconnected {
-                    self.reconnected_at = Some(new.book.update);
-                } else {
-                    self.replaced.get_or_insert(update);
-                }
+                self.replaced.get_or_insert(update);
             }
         }
         // A snapshot would hide that the stream has stopped.
@@ -144,8 +134,7 @@ impl BookComparison {
                 "it was resynchronized after update {replaced}, so only the later updates were compared: check again"
             ));
         }
-        let since = self.reconnected_at.map(|at| format!(", since a reconnect at update {at}"));
-        Finding::Right(format!("{levels} levels at update {update}{}", since.unwrap_or_default()))
+        Finding::Right(format!("{levels} levels at update {update}"))
     }
 
     fn differs(&mut self, update: u64, difference: &str) {

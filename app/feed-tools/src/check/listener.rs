@@ -82,7 +82,6 @@ impl Listener for CheckListener {
             // The feed repairs such a book, so no later comparison would show it.
             Cause::WrongBook { evidence } => state.book.end(Finding::Differs(evidence)),
             _ if self.role == Role::Fresh => {}
-            Cause::Disconnected { update } => state.book.disconnected_at = Some(update),
             Cause::WiderScales { update } => _ = state.book.widening_updates.insert(update),
             Cause::NoSnapshot => state.usability.was_silent = true,
         }
