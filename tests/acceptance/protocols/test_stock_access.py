@@ -66,7 +66,7 @@ def test_a_start_in_another_folder_does_not_apply_the_shipped_file_to_an_edited_
         refused = subprocess.run(command, cwd=other, capture_output=True, text=True, check=False, timeout=60)
         assert refused.returncode == 1
         assert "start in the folder that has its stocks.toml" in refused.stderr
-        assert not (other / "stocks.toml").exists()
+        assert not list(other.iterdir())
     else:
         with launch([*command, "--with-parent"], data, other / "ready", cwd=other):
             assert (other / "stocks.toml").read_text() == SHIPPED

@@ -1,9 +1,11 @@
 //! `serve --stocks`: the stock exchange whose configuration is part of the program, by itself or as the demo's market.
 
-use std::fs::{self, File};
+use std::fs::File;
 use std::io::{ErrorKind, Write};
+use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, bail, ensure};
+use cli_support::text::command_line;
 use config::{Config, Instrument, PlanError};
 use markets::demo::QUIET_SYMBOL;
 use markets::demo_account;
@@ -19,6 +21,7 @@ use crate::markets::Markets;
 use crate::serve::sources;
 
 const FILE_NAME: &str = "stocks.toml";
+const NOT_WRITABLE: &str = "cannot write stocks.toml: start in a folder of your own";
 /// Not that of the usual demo, whose symbols would stay.
 pub(crate) const DEMO_FOLDER: &str = "./outcry-stocks";
 /// On simulated time every stock is played in each second, so by default there are fewer.
@@ -39,42 +42,44 @@ pub fn apply_flag(args: &mut Serve) -> Result<()> {
     let text = if args.account.short_sales { with_short_sales() } else { CONFIGURATION.to_owned() };
     args.settings.config = Some(FILE_NAME.into());
     args.has_stocks_file = true;
+    if Path::new(FILE_NAME).exists() {
+        return Ok(());
+    }
+    check_new_file(&text, &args.settings)?;
     match File::create_new(FILE_NAME).and_then(|mut file| file.write_all(text.as_bytes())) {
-        Ok(()) => {
-            if let Err(error) = check_new_file(&args.settings) {
-                fs::remove_file(FILE_NAME)?;
-                return Err(error);
-            }
-            banner!("wrote {FILE_NAME}, which defines this exchange");
-        }
+        Ok(()) => banner!("wrote {FILE_NAME}, which defines this exchange"),
         Err(error) if error.kind() == ErrorKind::AlreadyExists => {}
-        Err(error) => {
-            return Err(error).context("cannot write stocks.toml: start in a folder of your own");
-        }
+        Err(error) => return Err(error).context(NOT_WRITABLE),
     }
     Ok(())
 }
 
 /// The shipped file would undo the edits of the file from which an existing exchange was made, such as a deleted key.
-fn check_new_file(settings: &Settings) -> Result<()> {
-    let config = commands::load(settings)?;
+fn check_new_file(text: &str, settings: &Settings) -> Result<()> {
+    // Under its own name, the file would outlast an interrupted check, and the next start would apply it.
+    let mut draft = tempfile::NamedTempFile::new_in(".").context(NOT_WRITABLE)?;
+    draft.write_all(text.as_bytes())?;
+    let name = draft.path().file_name().map(PathBuf::from);
+    let config = commands::load(&Settings { config: name, ..settings.clone() })?;
+    drop(draft);
     let data = &config.local.data_directory;
     if !NodeFile::exists(data) {
         return Ok(());
     }
-    let refusal = || {
-        format!(
-            "there is no {FILE_NAME} here, and a new one would change the exchange in {}: start in the folder that \
-             has its {FILE_NAME}, or name a new folder with --data",
-            data.display()
-        )
-    };
+    let data = data.to_string_lossy();
+    let plan_command =
+        command_line(&["outcry", "config", "plan", "--config", FILE_NAME, "--data", &data]);
+    let refusal = format!(
+        "there is no {FILE_NAME} here, and a new one would change the exchange in {data}: start in the folder that has \
+         its {FILE_NAME}, or name a new folder with --data. If the file is lost, write one with `outcry docs \
+         {FILE_NAME} > {FILE_NAME}`, and edit it until `{plan_command}` shows what you want"
+    );
     let (plan, _) = match commands::plan_next_start(&config) {
-        Err(error) if error.is::<PlanError>() => bail!(refusal()),
+        Err(error) if error.is::<PlanError>() => bail!(refusal),
         planned => planned?,
     };
     let is_upgrade = |command: &Command| matches!(command, Command::SetRules(_));
-    ensure!(plan.is_new || plan.commands().all(is_upgrade), refusal());
+    ensure!(plan.is_new || plan.commands().all(is_upgrade), refusal);
     Ok(())
 }
 
