@@ -96,14 +96,17 @@ impl Deletions {
                     let status = changes.state().instruments[symbol].status;
                     changes.record_end(*id, &[status as u32]);
                 }
-                // Its permissions may be the admin API's. They return with it, unless the file states others.
-                Item::Account(name) => {
-                    let state = changes.state();
-                    let of_file = state.configuration.get(id).map_or(0, |record| record[1]);
-                    let permissions = state.accounts[name].permissions & account_permission::ALL;
-                    changes.record_end(*id, &[permissions.into(), of_file]);
-                }
                 _ => changes.record_end(*id, &[]),
+            }
+        }
+        // An account's permissions may be the admin API's. They return with it, unless the file states others.
+        let state = changes.state();
+        for (&name, account) in &state.accounts {
+            let item = Item::Account(name);
+            if self.ends(item) || config.venue.removed.contains(item) {
+                let of_file = state.configuration.get(&item.id()).map_or(0, |record| record[1]);
+                let permissions = account.permissions & account_permission::ALL;
+                changes.record_end(item.id(), &[permissions.into(), of_file]);
             }
         }
     }

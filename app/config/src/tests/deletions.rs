@@ -379,3 +379,18 @@ fn an_account_that_the_admin_api_has_restricted_returns_with_that_restriction() 
     let edited = format!("{with_bob}permissions = [\"TRADE\"]\n");
     assert_eq!(permissions_after(&edited), account_permission::TRADE);
 }
+
+#[test]
+fn a_frozen_account_stays_frozen_when_it_is_removed_and_put_back() {
+    let mut exchange = Exchange::of(&(plain() + BOB));
+    let envelope = Envelope::INTERNAL;
+    exchange.by_admin(DefineAccount {
+        envelope,
+        name: name("bob"),
+        trade_group: 0,
+        permissions: 0,
+    });
+    exchange.restart(&format!("{}{BOB}remove = true\n", plain()));
+    exchange.restart(&(plain() + BOB));
+    assert_eq!(exchange.state.accounts[&name("bob")].permissions, 0);
+}
