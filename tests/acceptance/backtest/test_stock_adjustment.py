@@ -2,12 +2,14 @@
 
 import json
 import subprocess
+import tarfile
 from datetime import date, timedelta
 from decimal import Decimal
 
 import pytest
 from stock_tables import DAYS, FUNDS, PLAY_ALL, candles, convert, hold, local, ms, refusal, write
 from support.lockstep import backtest
+from support.paths import ROOT
 
 YAHOO = "Adj Close,Dividends,Stock Splits"
 YFINANCE = "Dividends,Stock Splits"
@@ -196,6 +198,16 @@ def test_a_converted_file_plays_like_its_original(binary, tmp_path):
     for newer in [converted, original]:
         assert hold(binary, older, newer, "--stocks", *FUNDS)[0] == 0
     assert hold(binary, older, convert(binary, original, "--no-adjust"), "--stocks", *FUNDS)[0] == -200
+
+
+def test_a_file_of_an_earlier_release_is_refused_beside_a_split(binary, tmp_path):
+    stored = tmp_path / "stored.market"
+    with tarfile.open(ROOT / "tests/releases/0.11/files.tar.xz") as archive:
+        stored.write_bytes(archive.extractfile("files/candles.market").read())
+    rows = [(f"2024-08-09T00:0{minute}:00Z", 50, split) for minute, split in enumerate([7, 1, 1])]
+    newer = write(tmp_path, rows, "split", "ETHUSDT")
+    assert "convert its originals again" in refusal(binary, stored, newer)
+    assert hold(binary, stored, newer, "--no-adjust")[0] == 0
 
 
 def test_a_converted_split_moves_with_the_zone_of_its_rows(binary, tmp_path):

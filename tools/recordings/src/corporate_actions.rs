@@ -122,9 +122,12 @@ pub(crate) fn find(files: &mut Vec<FileDays>) -> Result<Vec<Step>> {
 fn may_be_stock(files: &[FileDays]) -> bool {
     let days = files.iter().filter(|file| file.candle_ns <= DAY_NS).flat_map(|file| &file.days);
     let weekdays = BTreeSet::from_iter(days.map(|day| weekday(day.first / DAY_NS)));
-    let mut all_days = files.iter().flat_map(|file| &file.days);
-    let has_actions = all_days.any(|day| day.dividend > 0 || day.split > 0);
-    weekdays.len() < 7 && (has_actions || !files.iter().any(|file| file.is_no_stock))
+    weekdays.len() < 7 && (are_named(files) || !files.iter().any(|file| file.is_no_stock))
+}
+
+/// Whether a day names a dividend or a split.
+pub(crate) fn are_named(files: &[FileDays]) -> bool {
+    files.iter().flat_map(|file| &file.days).any(|day| day.dividend > 0 || day.split > 0)
 }
 
 /// A download is adjusted up to the day on which it was made, which it does not name. So without a shared day, nothing

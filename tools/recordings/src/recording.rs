@@ -402,6 +402,14 @@ impl Recording {
             let mut reading = self.reading(index, options, findings);
             let mut adjustment = Adjustment::new(corporate_actions::find(&mut reading.files)?);
             let listing = &mut self.listings[index];
+            let has_actions =
+                !adjustment.is_empty() || corporate_actions::are_named(&reading.files);
+            ensure!(
+                !(reading.lacks_originals && has_actions),
+                "{} has dividends or splits, and a file that an earlier release has converted without them: convert its \
+                 originals again, or add --no-adjust",
+                Escaped(&listing.symbol)
+            );
             if !adjustment.is_empty() {
                 adjusted_symbols.push(Escaped(&listing.symbol).to_string());
             }
@@ -433,11 +441,13 @@ impl Recording {
         let listing = &self.listings[index];
         let mut files = findings.days.remove(&bare(&listing.symbol)).unwrap_or_default();
         let mut has_yahoo_weeks = findings.with_yahoo_weeks.contains(&bare(&listing.symbol));
+        let mut lacks_originals = false;
         for (part, named) in self.parts.iter().enumerate() {
             let mut indices = named.listing_indices.iter();
             let Some(own) = indices.position(|own| *own == Some(index)) else { continue };
             let converted = named.part.reading(own);
             has_yahoo_weeks |= converted.has_yahoo_weeks;
+            lacks_originals |= converted.lacks_originals;
             for file in converted.files {
                 files.push(FileDays { name: named.name.clone(), converted_to: Some(part), ..file });
             }
@@ -451,6 +461,7 @@ impl Recording {
         }
         Reading {
             has_local_times: findings.has_local_times && !findings.has_other_times,
+            lacks_originals,
             has_yahoo_weeks,
             files,
         }

@@ -262,6 +262,7 @@ impl Decoder {
         mut next_original: impl FnMut() -> Result<FileDays>,
     ) -> Result<Reading> {
         Ok(Reading {
+            lacks_originals: false,
             has_local_times: self.flag()?,
             has_yahoo_weeks: self.flag()?,
             files: (0..self.number::<u64>()?).map(|_| next_original()).collect::<Result<_>>()?,

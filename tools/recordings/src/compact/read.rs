@@ -98,7 +98,8 @@ fn listings(file: &File, version: u32) -> Result<(Vec<Listing>, Vec<Reading>, Fr
         readings.push(if version > 4 {
             body.reading(&mut next_original)?
         } else {
-            Reading::default()
+            // Their Mondays have always begun their weeks.
+            Reading { lacks_originals: true, has_yahoo_weeks: true, ..Reading::default() }
         });
     }
     Ok((listings, readings, next))
