@@ -89,9 +89,6 @@ pub struct Failover {
     /// Fault to inject; may be repeated
     #[arg(long, default_value = "kill", value_parser = Faults::parser())]
     pub fault: Vec<Faults>,
-    /// Has no effect, because links are encrypted by default
-    #[arg(long, hide = true, conflicts_with = "cluster")]
-    pub encrypt: bool,
     /// Version of the standard FIX session that is checked
     #[arg(long, value_name = "VERSION", default_value = "4.4", value_parser = fix_version)]
     pub fix_version: fix::Version,
