@@ -133,6 +133,8 @@ impl Sink for CollectingSink {
 pub enum Cause {
     /// This update needs more decimal places, so the whole book is published again. That is no snapshot.
     WiderScales { update: u64 },
+    /// A number has more decimal places than a book can have, so the source is down.
+    TooManyDecimals,
     /// The venue's checksum differs, or an update has crossed the book.
     WrongBook { evidence: String },
     /// The venue has accepted the subscription, and has sent no snapshot in time.

@@ -536,6 +536,9 @@ impl SyncContext<'_> {
         source.last = None;
         source.counts.rejected += 1;
         source.clear_buffer();
+        if error != ScaleError::TooLarge {
+            sink.cause(source.id, Cause::TooManyDecimals);
+        }
         let reason = error.to_string();
         sink.note(Some(source.id), Note::Unreadable { reason: &reason });
         set_state(source, FeedState::Down, &reason, sink);

@@ -8,11 +8,11 @@ use crate::messages::{Player, RecordedEvent, RecordedKind, Recordings};
 use crate::part::{UpdateIterator, in_batches};
 use anyhow::Result;
 use cli_support::open;
-use feed::adapter::{Action, Mark, Sink, Trade};
+use feed::adapter::{Action, Cause, Mark, Sink, Trade};
 use feed::normalizer::Normalizer;
 use feed::session::SessionOptions;
 use feed::update::{Change, Listing};
-use protocol::feed::{FeedEvent, FeedSourceDefined, FeedState};
+use protocol::feed::{FeedEvent, FeedSourceDefined};
 
 use crate::captures::flow::Clock;
 
@@ -65,6 +65,7 @@ pub(super) struct SessionOutput {
     pub(super) changes: Vec<FeedEvent>,
     pub(super) trades: Vec<Trade>,
     pub(super) marks: Vec<Mark>,
+    has_too_many_decimals: bool,
 }
 
 impl Sink for SessionOutput {
@@ -76,6 +77,10 @@ impl Sink for SessionOutput {
     }
 
     fn action(&mut self, _action: Action) {}
+
+    fn cause(&mut self, _source: u32, cause: Cause) {
+        self.has_too_many_decimals |= cause == Cause::TooManyDecimals;
+    }
 
     fn trade(&mut self, trade: &Trade) {
         self.trades.push(*trade);
@@ -108,6 +113,7 @@ impl FeedReplay {
         self.output.changes.clear();
         self.output.trades.clear();
         self.output.marks.clear();
+        self.output.has_too_many_decimals = false;
         self.player.play(&recorded, self.recordings.connections(), &mut self.output);
         Ok(Some(recorded))
     }
@@ -115,8 +121,7 @@ impl FeedReplay {
     /// Returns the source, if any, for which the last message had more decimal places than a book supports.
     pub(super) fn too_fine(&self) -> Option<(&FeedSourceDefined, anyhow::Error)> {
         let FeedEvent::FeedStatusChanged(status) = self.output.changes.last()? else { return None };
-        let is_too_fine =
-            status.state == FeedState::Down && status.reason.as_str().contains("decimal places");
+        let is_too_fine = self.output.has_too_many_decimals;
         let source = self.output.sources.get(&status.source).filter(|_| is_too_fine)?;
         let what = format!("{}: {}; leave this symbol out", source.symbol, status.reason);
         Some((source, self.recordings.error(what)))
