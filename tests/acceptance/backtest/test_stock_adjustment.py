@@ -208,6 +208,9 @@ def test_a_file_of_an_earlier_release_is_refused_beside_a_split(binary, tmp_path
     newer = write(tmp_path, rows, "split", "ETHUSDT")
     assert "convert its originals again" in refusal(binary, stored, newer)
     assert hold(binary, stored, newer, "--no-adjust")[0] == 0
+    again = tmp_path / "again.market"
+    subprocess.run([binary, "market", "convert", stored, "--out", again], check=True)
+    assert "convert its originals again" in refusal(binary, again, newer)
 
 
 def test_a_converted_split_moves_with_the_zone_of_its_rows(binary, tmp_path):

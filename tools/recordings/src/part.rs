@@ -51,7 +51,7 @@ pub(crate) trait Part: Send + Sync {
 pub(crate) struct Reading {
     /// Its times had no zone, and were read as UTC.
     pub(crate) has_local_times: bool,
-    /// It was converted to version 4 or older, which says nothing about the originals.
+    /// It comes from a file of version 4 or older, which says nothing about the originals.
     pub(crate) lacks_originals: bool,
     /// It has weeks from Yahoo, whose Mondays begin them.
     pub(crate) has_yahoo_weeks: bool,

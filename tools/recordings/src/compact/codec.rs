@@ -92,6 +92,7 @@ impl Encoder {
                 self.number(time.0.into());
             }
         }
+        self.number(reading.lacks_originals.into());
         self.number(reading.has_local_times.into());
         self.number(reading.has_yahoo_weeks.into());
         self.number(reading.files.len() as u128);
@@ -262,7 +263,7 @@ impl Decoder {
         mut next_original: impl FnMut() -> Result<FileDays>,
     ) -> Result<Reading> {
         Ok(Reading {
-            lacks_originals: false,
+            lacks_originals: self.flag()?,
             has_local_times: self.flag()?,
             has_yahoo_weeks: self.flag()?,
             files: (0..self.number::<u64>()?).map(|_| next_original()).collect::<Result<_>>()?,

@@ -13,8 +13,8 @@
 //!   first price, book (0 levels, 1 orders, 2 generated levels, 3 none), min notional; the text exchangeInfo; from
 //!   version 2, the length of the longest candle; from version 3, the length of the shortest mark candle, then the
 //!   time ranges that have marks and those that have funding rates, each as a count and pairs of numbers; from
-//!   version 5, 1 or 0 for whether the times had no zone and count as UTC, the same for weeks from Yahoo, and the
-//!   number of its frames of kind 5
+//!   version 5, 1 or 0 for whether it comes from a file of an older version, whether the times had no zone and count
+//!   as UTC, and whether it has weeks from Yahoo; and the number of its frames of kind 5
 //! - 5, next: an original file of a symbol that has columns of dividends or splits: the fields of `FileDays`, and then
 //!   those of each day as differences. The updates are not adjusted for them
 //! - 2: updates
