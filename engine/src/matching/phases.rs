@@ -322,6 +322,7 @@ impl Engine {
     /// Executes the collected orders at one price, and returns it; 0 if nothing trades.
     pub(crate) fn uncross(&mut self, instrument: InstrumentId, out: &mut EventBuffer) -> Price {
         let synthetic = self.synthetic_book_in_auction(instrument);
+        self.reduce_buy_ins(instrument, out);
         self.release_market_buys(instrument, out);
         let with_source = |engine: &Engine| {
             let (interest, source) = engine.auction_interest(instrument);

@@ -2,10 +2,12 @@
 
 use crate::engine::{EVENTS_PER_COMMAND_MAX, Engine};
 use crate::event_buffer::EventBuffer;
+use crate::matching::slab::{Order, Phase};
 use crate::order_manager::ledger::{Entry, Row};
 use alloc::vec::Vec;
 use protocol::command::*;
 use protocol::mirror::UpdateMirror;
+use protocol::rules::RULES_BROKER_MARGIN;
 use protocol::short_sales::{BUY_IN_PREFIX, BuyInCause, BuyInEnded, BuyInSet, RecallShares};
 use protocol::synthetic::PlayTrades;
 use protocol::trading_day::{LiftHalt, SetPhase};
@@ -92,6 +94,29 @@ impl Engine {
         out.emit(buy_in);
         self.place_forced_order(&draft, loan, out);
         Some(())
+    }
+
+    /// Must precede an uncross. A buy-in and its account's own market buys would all fill, and open a long position.
+    pub(crate) fn reduce_buy_ins(&mut self, instrument: InstrumentId, out: &mut EventBuffer) {
+        if self.rules < RULES_BROKER_MARGIN {
+            return;
+        }
+        let pending = self.short_sales.buy_ins.iter();
+        let of_stock = pending.filter(|(_, buy_in)| buy_in.instrument == instrument);
+        for ((account, shares), buy_in) in Vec::from_iter(of_stock.map(|(key, set)| (*key, *set))) {
+            let Some(index) = self.orders.find(buy_in.order) else { continue };
+            let mut own_buys = Amount::ZERO;
+            for other in self.orders.iter_of_owner(self.orders.get(index).owner) {
+                let Order { side, phase, remaining, .. } = *self.orders.get(other);
+                if other != index && side == Side::Buy && phase == Phase::Collected {
+                    own_buys += remaining.into();
+                }
+            }
+            if !own_buys.is_zero() {
+                let room = self.short_quantity(account, shares) - buy_in.short_max - own_buys;
+                self.limit_order_to(index, room.max(Amount::ZERO), CloseReason::Exchange, out);
+            }
+        }
     }
 
     pub(super) fn end_completed_buy_in(&mut self, row: Row, out: &mut EventBuffer) {

@@ -54,6 +54,30 @@ impl Model {
         }
     }
 
+    /// Takes from each buy-in what the market buys of its account will buy. (§55)
+    pub(super) fn reduce_buy_ins(&mut self, stock: InstrumentId) {
+        for buy_in in Vec::from_iter(self.short_sales.buy_ins.values().copied()) {
+            let Some(order) = self.orders.get(&buy_in.order).cloned() else { continue };
+            let mut own = self.open_orders(buy_in.account, Some(stock));
+            own.retain(|other| {
+                let is_collected = other.location == OrderLocation::Collected;
+                is_collected && other.request.side == Side::Buy && other.id != order.id
+            });
+            if self.rules < 22 || buy_in.instrument != stock || own.is_empty() {
+                continue;
+            }
+            let short = self.closable(buy_in.account, stock, Side::Buy);
+            let room = short - buy_in.short_max.0 - total_remaining(&own);
+            let lot = i128::from(self.lot_size(stock));
+            if room < lot {
+                self.expire(order.id, OrderStatus::Expired, CloseReason::Exchange);
+            } else if room < order.remaining().into() {
+                let quantity = Quantity((room / lot * lot) as u64);
+                self.amend_with_pair(order.id, quantity, order.request.client_order_id);
+            }
+        }
+    }
+
     /// Returns whether it has changed an order.
     pub(super) fn withdraw_before_uncross(&mut self, stock: InstrumentId) -> bool {
         let Indication { price, quantity, .. } = self.indication(stock);

@@ -10,6 +10,7 @@ impl Model {
 
     /// The steps before `AuctionUncrossed`.
     pub(super) fn limit_market_buys(&mut self, instrument: InstrumentId) {
+        self.reduce_buy_ins(instrument);
         if !self.has_stock_auctions(instrument) {
             return;
         }
