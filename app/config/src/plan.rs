@@ -140,6 +140,8 @@ pub fn plan_with_demo(
     check_names(&[&config.venue, &demo.venue], state)?;
     let mut spot = demo.clone();
     spot.venue.remove_contracts(|_| true);
+    // Both are compared with the same state, so the demo's value would be set twice, or win over the configured one.
+    spot.venue.charges_in_quote.take_if(|_| config.venue.charges_in_quote.is_some());
     spot.venue.stocks_pay_in_shares |= config.venue.stocks_pay_in_shares;
     let configured = compare(config, &[], state, sealer)?;
     let of_demo = compare(&spot, &config.venue.accounts, state, sealer)?;

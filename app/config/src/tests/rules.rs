@@ -252,6 +252,21 @@ fn the_asset_of_the_fees_also_applies_to_a_stock_that_the_file_no_longer_names()
 }
 
 #[test]
+fn a_configured_asset_of_the_fees_takes_the_place_of_the_demos() {
+    let file = |asset: &str| {
+        let text = format!("[fees]\nmaker = \"0.1%\"\ntaker = \"0.1%\"\nasset = \"{asset}\"");
+        parse(&text, "t.toml").unwrap()
+    };
+    for (asset, expected) in [("quote", 1), ("received", 0)] {
+        let state = Exchange::new().state;
+        let plan = plan_with_demo((&file(asset), &file("quote")), &state, &sealer()).unwrap();
+        let changes =
+            plan.commands().filter(|command| matches!(command, Command::SetCommissionAsset(_)));
+        assert_eq!(changes.count(), expected, "{asset}");
+    }
+}
+
+#[test]
 fn a_stock_pays_its_commission_in_cash_unless_the_file_asks_for_the_received_asset() {
     let file = |asset: &str| {
         format!(
