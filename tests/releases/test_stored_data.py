@@ -66,6 +66,12 @@ def test_a_stock_exchange_has_the_stored_state(binary, tmp_path, release):
         assert_stored_state(release, "stocks", exchange.env["BASE_HTTP"], exchange.env)
 
 
+def test_the_last_releases_stock_exchange_starts_without_its_unedited_file(binary, tmp_path):
+    data = unpack(RELEASES[-1], "stocks", tmp_path)
+    with serve(binary, data, "--stocks", "--set", "fix.order_entry=127.0.0.1:0", cwd=tmp_path) as exchange:
+        assert_stored_state(RELEASES[-1], "stocks", exchange.env["BASE_HTTP"], exchange.env)
+
+
 @pytest.mark.parametrize("release", since("0.11"))
 def test_a_short_seller_has_the_stored_debts_and_fills(binary, tmp_path, release):
     data = unpack(release, "shorts", tmp_path)

@@ -324,7 +324,7 @@ fn mistakes_in_a_stock_exchange_are_named() {
         ("\"NYSE\"", "\"LSE\"", "NYSE"),
         ("# names = { STK001", "names = { STK021", "STK021"),
         ("# generated = true", "generated = { intraday = 1 }", "intraday"),
-        ("[fees]", "[fees]\nasset = \"USD\"", "quote"),
+        ("asset = \"quote\"", "asset = \"USD\"", "quote"),
         ("\"STK002\"", "\"STK001\"", "STK001"),
         ("lot_size =", "lot_sizes =", "lot_size"),
     ] {

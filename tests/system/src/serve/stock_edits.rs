@@ -29,7 +29,7 @@ const EDITS: [(&str, &str); 12] = [
     ("multiplier_up = \"1.2\"", "multiplier_up = \"1.5\""),
     ("volatility_band = \"0.1\"", "volatility_band = \"0.2\""),
     ("taker = \"0.03%\"", "taker = \"0.05%\""),
-    ("[fees]", "[fees]\nasset = \"received\""),
+    ("asset = \"quote\"", "asset = \"received\""),
     ("day_quantity_max = 1000000", "day_quantity_max = 7000"),
     ("\"STK100\",", "\"STK100\", \"STK101\","),
     ("# generated = true ", "generated = false "),
