@@ -11,6 +11,8 @@ from support.soak import IS_SOAK
 
 RUNS = 3 if IS_SOAK else 1
 LEADER_FAULTS = ["kill", "transfer", "wiped-disk", "long-partition"]
+# The machine's other work decides how long the outages are, so only benchmarks judge them.
+DRILL = ["drill", "failover", "--load=500", "--rto=1m", "--report=report.json"]
 
 
 def can_join_multicast():
@@ -25,7 +27,7 @@ def can_join_multicast():
 
 def test_no_fault_loses_an_order_and_the_drill_leaves_nothing_behind(binary, tmp_path):
     faults = [f"--fault={name}" for name in [*LEADER_FAULTS, "rolling-restart", "encryption"]]
-    drill = [binary, "drill", "failover", f"--runs={RUNS}", "--load=500", "--report=report.json", *faults]
+    drill = [binary, *DRILL, f"--runs={RUNS}", *faults]
     assert "\npassed: " in run(*drill, cwd=tmp_path, env=client_environment() | {"TMPDIR": str(tmp_path)})
     assert [file.name for file in tmp_path.iterdir()] == ["report.json"]
 
@@ -51,7 +53,7 @@ def test_no_fault_loses_an_order_and_the_drill_leaves_nothing_behind(binary, tmp
 
 def cut_power(binary, folder, *options):
     """Returns the exit status and the report."""
-    drill = [binary, "drill", "failover", "--fault=power", "--runs=2", "--load=500", "--rto=1m", "--report=report.json"]
+    drill = [binary, *DRILL, "--fault=power", "--runs=2"]
     environment = client_environment() | {"TMPDIR": str(folder)}
     ended = subprocess.run([*drill, *options], cwd=folder, env=environment, capture_output=True, text=True, check=False)
     if "nothing to test" in ended.stderr:
