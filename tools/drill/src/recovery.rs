@@ -55,6 +55,8 @@ pub(crate) struct Recovery {
     /// `None` for a step that has no outage of its own.
     pub(crate) outage_us: Option<u64>,
     pub(crate) rto_us: u64,
+    /// The outages of one run together, which must stay within a day's budget. `None` with `--rto`.
+    pub(crate) downtime_us: Option<u64>,
     pub(crate) loss: Loss,
     /// `None` allows any loss.
     pub(crate) rpo_us: Option<u64>,
@@ -80,11 +82,15 @@ impl Recovery {
     }
 
     pub(crate) fn is_met(&self) -> bool {
-        self.meets_rto() && self.meets_rpo()
+        self.meets_rto() && self.meets_budget() && self.meets_rpo()
     }
 
     fn meets_rto(&self) -> bool {
         self.outage_us.is_none_or(|outage_us| outage_us <= self.rto_us)
+    }
+
+    fn meets_budget(&self) -> bool {
+        self.downtime_us.is_none_or(|downtime_us| downtime_us <= DOWNTIME_BUDGET_US)
     }
 
     pub(crate) fn meets_rpo(&self) -> bool {
@@ -107,6 +113,13 @@ impl Recovery {
         let mut missed = Vec::new();
         if !self.meets_rto() {
             missed.push(format!("{title}: the outage lasted {outage}; the RTO is {rto}"));
+        } else if !self.meets_budget() {
+            missed.push(format!(
+                "{title}: the outages of one run lasted {} together; a day's budget is {}, and --rto \
+                 judges each outage by itself",
+                time_text(self.downtime_us.unwrap_or(0)),
+                time_text(DOWNTIME_BUDGET_US)
+            ));
         }
         if !self.has_lost_within_rpo() {
             let orders = count(self.loss.orders as usize, "acknowledged order");
@@ -191,6 +204,7 @@ mod tests {
             let recovery = Recovery {
                 outage_us: Some(outage_us),
                 rto_us: 1_000,
+                downtime_us: None,
                 loss,
                 rpo_us,
                 possible_loss: Duration::ZERO,

@@ -255,7 +255,10 @@ fn an_outage_beyond_the_rto_or_the_days_budget_fails() {
         let mut drill = Drill::new([0; 3]);
         outages.into_iter().for_each(|outage| drill.hold(outage));
         let targets = RecoveryTargets { rto: rto_ms.map(Duration::from_millis), rpo: None };
-        assert_all_forms_agree(&drill.judged(Fault::Kill, "sync", targets), is_passed);
+        let report = drill.judged(Fault::Kill, "sync", targets);
+        assert_all_forms_agree(&report, is_passed);
+        assert_eq!(table(&report, false).contains("  met\n"), is_passed);
+        assert_eq!(json::document(&report, false).contains("\"isMet\": true"), is_passed);
     }
 }
 

@@ -15,7 +15,7 @@ use crate::failover::{Outcome, Run};
 use crate::fault::{FailoverTarget, Fault};
 use crate::outages::{Downtime, Outages};
 use crate::power;
-use crate::recovery::{DOWNTIME_BUDGET_US, Loss, Recovery, time_text};
+use crate::recovery::{DOWNTIME_BUDGET_US, Loss, Recovery};
 use crate::requests::{Completion, Request};
 use crate::traders::Load;
 use crate::verdict::Check;
@@ -66,8 +66,6 @@ pub(crate) struct Row {
     /// The longest outage of all runs, and the highest sum of one run's outages.
     pub(crate) downtime: Downtime,
     pub(crate) recovery: Recovery,
-    /// Without `--rto`, the outages of a run must also stay within the daily budget together.
-    has_budget: bool,
     /// Whether another node could have served the clients.
     is_cluster: bool,
     /// The orders that were sent since the end of the row before it. The last row also has all later ones.
@@ -280,11 +278,11 @@ impl Row {
             recovery: Recovery {
                 outage_us: None,
                 rto_us: targets.rto_us(),
+                downtime_us: None,
                 loss: loss_of(runs, &numbers, outcome),
                 rpo_us: Some(rpo_us),
                 possible_loss,
             },
-            has_budget: targets.rto.is_none(),
             is_cluster: roles.len() > 1 && fault != Fault::Power,
             dropped_responses: findings.iter().filter(is_dropped).count() as u64,
             counts: OrderCounts::of(numbers, requests, findings),
@@ -315,6 +313,7 @@ impl Row {
             row.backlog_us = row.backlog_us.map(|longest| longest.max(backlog_us));
         }
         row.recovery.outage_us = Some(row.downtime.longest_us);
+        row.recovery.downtime_us = targets.rto.is_none().then_some(row.downtime.total_us);
         row.counts.lost = row.recovery.loss.orders;
         if let Some(run) = runs.iter().max_by_key(|run| downtime(run).total_us) {
             row.slowest = Timeline::around(
@@ -341,15 +340,7 @@ impl Row {
 
     /// One sentence for each missed target. Those of `--aims` count only if they are enforced.
     pub(crate) fn all_missed(&self, enforce_targets: bool) -> Vec<String> {
-        let title = self.fault.title();
-        let mut missed = self.recovery.missed(title);
-        if self.has_budget && missed.is_empty() && self.downtime.total_us > DOWNTIME_BUDGET_US {
-            missed.push(format!(
-                "{title}: the outages of one run lasted {} together; a day's budget is {}",
-                time_text(self.downtime.total_us),
-                time_text(DOWNTIME_BUDGET_US)
-            ));
-        }
+        let mut missed = self.recovery.missed(self.fault.title());
         if enforce_targets {
             missed.extend(self.missed_aims());
         }

@@ -93,6 +93,7 @@ impl Report {
             let recovery = Recovery {
                 outage_us,
                 rto_us: targets.rto_us(),
+                downtime_us: None,
                 loss,
                 rpo_us,
                 possible_loss: Duration::ZERO,
