@@ -18,7 +18,7 @@ use gateway_fix::Role;
 use generator::PricePath;
 use load::LoadSymbol;
 use load::fix_client::FixAddress;
-use markets::demo::DemoMarket;
+use markets::demo::{DemoMarket, QUIET_SYMBOL};
 use markets::demo_stocks::DemoStocks;
 use markets::price_models::first_model;
 use node::{NodeFile, runtime_folder};
@@ -381,7 +381,7 @@ impl ManagedCluster for LocalSite {
         Ok(copy)
     }
 
-    fn start_bots(&mut self, seed: u64) -> Result<()> {
+    fn start_bots(&mut self, seed: u64, may_wait: InterruptCheck<'_>) -> Result<()> {
         let (config, keys) = (self.nodes.venue.config()?, self.nodes.venue.keys()?);
         // The nodes of a drill have no price models, so that their log has only what the drill sends.
         let generated = DemoMarket { seed, ..DemoMarket::default() }.generated(false);
@@ -394,6 +394,16 @@ impl ManagedCluster for LocalSite {
         let prices = Arc::new(move |symbol: &str| Some(paths.get(symbol)?.price(Stamp(now_ns()))));
         self.bots =
             Some(Bots::start(&config, self.contacts.ws(), &keys, seed, prices, bots::unwatched())?);
+        // Without a price model, a ticker shows 0 until the first trade.
+        let without_model =
+            config.venue.instruments.iter().filter(|pair| pair.prices.generated().is_none());
+        for instrument in without_model {
+            let (symbol, _) = symbol_and_base(instrument);
+            if symbol != QUIET_SYMBOL {
+                let is_contract = instrument.contract.is_some();
+                self.contacts.wait_for_price(&symbol, is_contract, &mut *may_wait)?;
+            }
+        }
         Ok(())
     }
 }

@@ -38,3 +38,17 @@ def test_a_short_seller_passes(run):
     flags = ["--every=3", "--runs=1", "--stocks", "--short-sales"]
     result = run("outcry", "drill", "bot", *flags, "--", "python3", BOT.with_name("short_bot.py"))
     assert result.returncode == 0 and "passed: " in result.stdout
+
+
+@pytest.mark.parametrize("flags", [[], ["--stocks"]], ids=["crypto", "stocks"])
+@pytest.mark.xdist_group("one cluster at a time")
+def test_each_node_has_its_prices_when_the_bot_starts(run, flags):
+    nodes = ["$BASE_HTTP_1", "$BASE_HTTP_2", "$BASE_HTTP_3"]
+    urls = [f"{node}/{api}/ticker/price" for node in nodes for api in ["api/v3", "fapi/v1"]]
+    bot = f"curl --silent --write-out '\\n' {' '.join(urls)}"
+    printed = run("outcry", "drill", "bot", "--connect=all", *flags, "--", "sh", "-c", bot).stdout
+    responses = [json.loads(line) for line in printed.splitlines()]
+    assert len(responses) == len(urls)
+    # Nobody trades the demo's quiet symbol.
+    prices = [float(ticker["price"]) for tickers in responses for ticker in tickers if ticker["symbol"] != "LTCUSDT"]
+    assert len(prices) > len(nodes) and min(prices) > 0

@@ -147,8 +147,8 @@ pub trait ManagedCluster: DrillCluster {
     /// Runs `standby rejoin` on a copy of a stopped node's folder, and returns the copy.
     fn rejoin_copy(&self, node: usize, of: usize) -> Result<PathBuf>;
 
-    /// Starts bots that trade until the nodes stop.
-    fn start_bots(&mut self, seed: u64) -> Result<()>;
+    /// Starts bots that trade until the nodes stop. Returns when each node has a price for their symbols.
+    fn start_bots(&mut self, seed: u64, interrupt_check: InterruptCheck<'_>) -> Result<()>;
 }
 
 /// The nodes that a drill needs.

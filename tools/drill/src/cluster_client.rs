@@ -5,11 +5,14 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, anyhow, ensure};
+use protocol::Price;
 use replication::Encryption;
 use sdk::{Rest, cluster};
 use serde_json::{Value, json};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
+/// Requests for a price count against the rate limit of the user's bot, so they are rarer.
+const PRICE_INTERVAL: Duration = Duration::from_millis(200);
 /// The time within which all nodes must be up.
 const START_TIMEOUT: Duration = Duration::from_secs(60);
 /// The timeout of a status request. A paused node never responds.
@@ -179,6 +182,31 @@ impl ClusterClient {
             ensure!(Instant::now() < deadline, "the nodes do not form a cluster: {statuses:?}");
             thread::sleep(POLL_INTERVAL);
         }
+    }
+
+    /// Waits until each node has a price for this symbol of spot, or of futures.
+    pub fn wait_for_price(
+        &self,
+        symbol: &str,
+        is_contract: bool,
+        mut interrupt_check: impl FnMut() -> Result<()>,
+    ) -> Result<()> {
+        let api = if is_contract { "fapi/v1" } else { "api/v3" };
+        let path = format!("/{api}/ticker/price?symbol={symbol}");
+        let deadline = Instant::now() + START_TIMEOUT;
+        for number in 1..=self.count() {
+            let node = self.node(number)?.with_timeout(REQUEST_TIMEOUT);
+            let price = || {
+                let ticker = node.get(&path).ok()?.success().ok()?;
+                Price::parse(ticker["price"].as_str()?).ok()
+            };
+            while price().is_none_or(|price| price.is_zero()) {
+                interrupt_check()?;
+                ensure!(Instant::now() < deadline, "node {number} gets no trade in {symbol}");
+                thread::sleep(PRICE_INTERVAL);
+            }
+        }
+        Ok(())
     }
 
     /// Requests a leadership transfer.
