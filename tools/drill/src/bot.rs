@@ -173,6 +173,7 @@ fn run_cluster(
     let recorder = Recorder::default();
     let (proxies, mut environment) = open_proxies(args.connect, &*own, &watch.history, &recorder)?;
     environment.set("BOT_DIR", &bot_folder.to_string_lossy());
+    eprintln!("drill: waiting for the market's first prices");
     own.start_bots(SEED, &mut interrupt_check(signals))?;
     let process = BotProcess::start(
         &args.isolation.command(&args.command, &environment, view)?,
