@@ -273,7 +273,8 @@ def disconnect_and_change(venue):
     [followed] = books_of(venue)
     with venue.lock:
         followed.is_silent = True
-        venue.update({99: "3"})
+        # A book of Bitget is known only down to the last level of its snapshot.
+        venue.update({"99.90": "3"})
     followed.socket.close()
     until(lambda: any(stream is not followed for stream in books_of(venue)), "the reconnect")
 
