@@ -11,8 +11,7 @@ from support.soak import IS_SOAK
 
 RUNS = 3 if IS_SOAK else 1
 LEADER_FAULTS = ["kill", "transfer", "wiped-disk", "long-partition"]
-# The machine's other work decides how long the outages are, so only benchmarks judge them.
-DRILL = ["drill", "failover", "--load=500", "--rto=1m", "--report=report.json"]
+BUDGET_US = 8_640_000
 
 
 def can_join_multicast():
@@ -27,7 +26,9 @@ def can_join_multicast():
 
 def test_no_fault_loses_an_order_and_the_drill_leaves_nothing_behind(binary, tmp_path):
     faults = [f"--fault={name}" for name in [*LEADER_FAULTS, "rolling-restart", "encryption"]]
-    drill = [binary, *DRILL, f"--runs={RUNS}", *faults]
+    drill = [binary, "drill", "failover", f"--runs={RUNS}", "--load=500", "--report=report.json", *faults]
+    # The default limit of each outage. Their sums are checked below.
+    drill.append(f"--rto={BUDGET_US}us")
     assert "\npassed: " in run(*drill, cwd=tmp_path, env=client_environment() | {"TMPDIR": str(tmp_path)})
     assert [file.name for file in tmp_path.iterdir()] == ["report.json"]
 
@@ -44,6 +45,9 @@ def test_no_fault_loses_an_order_and_the_drill_leaves_nothing_behind(binary, tmp
         assert fault["lost"] == 0
     for fault in report["faults"][: len(LEADER_FAULTS)]:
         assert fault["elections"] >= RUNS
+    # `encryption` restarts each node four times. On a busy machine, its short waits alone exceed a day's budget.
+    for fault in report["faults"]:
+        assert fault["fault"] == "encryption turned on" or fault["downtimeUs"] <= BUDGET_US
 
     results = {check["name"]: check["result"] for check in report["checks"]}
     assert results["ITCH feed"] == ("passed" if can_join_multicast() else "left out")
@@ -53,7 +57,7 @@ def test_no_fault_loses_an_order_and_the_drill_leaves_nothing_behind(binary, tmp
 
 def cut_power(binary, folder, *options):
     """Returns the exit status and the report."""
-    drill = [binary, *DRILL, "--fault=power", "--runs=2"]
+    drill = [binary, "drill", "failover", "--fault=power", "--runs=2", "--load=500", "--rto=1m", "--report=report.json"]
     environment = client_environment() | {"TMPDIR": str(folder)}
     ended = subprocess.run([*drill, *options], cwd=folder, env=environment, capture_output=True, text=True, check=False)
     if "nothing to test" in ended.stderr:

@@ -40,7 +40,7 @@ def test_a_killed_demo_keeps_its_orders_and_its_folder_opens_natively(shell, tmp
 
 
 def test_a_failover_drill_passes(shell):
-    assert "passed" in shell("outcry drill failover --runs 2 --rto 1m")
+    assert "passed" in shell("outcry drill failover --runs 2")
 
 
 @pytest.mark.soak

@@ -25,7 +25,7 @@ fn a_standby_takes_over_from_a_cluster_and_gives_it_back_under_load() {
     let folder = tempfile::tempdir().unwrap();
     let report = folder.path().join("report.json");
     let mut drill = outcry(folder.path(), &["drill", "standby", "--nodes", "3", "--load", "200"]);
-    let ended = drill.args(["--rto", "1m", "--report"]).arg(&report).output().unwrap();
+    let ended = drill.arg("--report").arg(&report).output().unwrap();
     let said = String::from_utf8_lossy(&ended.stderr);
     assert!(ended.status.success(), "{}{said}", String::from_utf8_lossy(&ended.stdout));
     let report: Value = serde_json::from_slice(&fs::read(report).unwrap()).unwrap();
@@ -49,8 +49,7 @@ fn a_leaders_wrong_clock_does_not_move_log_time() {
     let folder = tempfile::tempdir().unwrap();
     let report = folder.path().join("report.json");
     let mut drill = outcry(folder.path(), &["drill", "failover", "--runs", "1", "--load", "100"]);
-    let ended =
-        drill.args(["--fault", "clock", "--rto", "1m", "--report"]).arg(&report).output().unwrap();
+    let ended = drill.args(["--fault", "clock", "--report"]).arg(&report).output().unwrap();
     let said = String::from_utf8_lossy(&ended.stderr);
     assert!(ended.status.success(), "{}{said}", String::from_utf8_lossy(&ended.stdout));
     let report: Value = serde_json::from_slice(&fs::read(report).unwrap()).unwrap();

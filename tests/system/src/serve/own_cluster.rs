@@ -27,7 +27,6 @@ fn the_manuals_copy_passes_and_a_command_without_effect_fails() {
     let drill = |fault: &str| {
         let mut drill =
             command(&["drill", "failover", "--runs", "1", "--load", "100", "--fault", fault]);
-        drill.args(["--rto", "1m"]);
         let ended =
             drill.arg("--cluster").arg(&file).env("TMPDIR", folder.path()).output().unwrap();
         (ended.status.success(), String::from_utf8([ended.stdout, ended.stderr].concat()).unwrap())
