@@ -146,13 +146,6 @@ macro_rules! banner {
 }
 pub(crate) use banner;
 
-/// What an unoptimized build says before it serves or measures. `None` in a release build.
-pub const SLOW_BUILD_NOTICE: Option<&str> = if cfg!(debug_assertions) {
-    Some("this build is unoptimized and slow: for real use, build with `cargo build --release`")
-} else {
-    None
-};
-
 pub(crate) fn print_banner(line: fmt::Arguments<'_>) {
     let line = format!("{line}\n");
     if format() == LogFormat::Text {

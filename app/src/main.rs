@@ -46,7 +46,7 @@ fn main() -> ExitCode {
     // For these, 1 means that the bot has failed or that its run is incomplete.
     let runs_bot = matches!(command, Command::Certify(_) | Command::Backtest(_));
     let measures_time = matches!(command, Command::Drill(_) | Command::Load(_) | Command::Bench(_));
-    if measures_time && let Some(notice) = logging::SLOW_BUILD_NOTICE {
+    if measures_time && let Some(notice) = cli_support::build_profile::NOTICE {
         warn!("{notice}");
     }
     let status = match run_in_place(command) {

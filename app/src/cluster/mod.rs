@@ -233,7 +233,7 @@ fn announce(nodes: &Nodes, leader: usize, mirrored: &[String], env: &Path, took:
         _ => banner!("  prices    mirrored ({}); the others are generated", mirrored.join(", ")),
     }
     banner!("  keys      set -a; . {}; set +a", shell_word(&env.to_string_lossy()));
-    if let Some(notice) = crate::logging::SLOW_BUILD_NOTICE {
+    if let Some(notice) = cli_support::build_profile::NOTICE {
         banner!("  speed     {notice}");
     }
     banner!("  now kill the one that leads, and see the others trade on:");

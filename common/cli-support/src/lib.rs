@@ -2,6 +2,7 @@
 //! progress output and signals.
 
 pub mod atomic_file;
+pub mod build_profile;
 pub mod escaped;
 pub mod log_queue;
 pub mod open;

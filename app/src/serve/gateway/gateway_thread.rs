@@ -350,8 +350,8 @@ impl GatewayThread {
         }
         let durability = format!("{:?}", local.durability).to_lowercase();
         banner!("  durability     {durability}, data in {}", start.data().display());
-        if let Some(notice) = crate::logging::SLOW_BUILD_NOTICE {
-            banner!("  speed          {notice}");
+        if let Some(notice) = cli_support::build_profile::NOTICE {
+            banner!("  build          {notice}");
         }
         if !local.listen.ip().is_loopback() {
             banner!(

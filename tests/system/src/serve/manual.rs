@@ -23,7 +23,7 @@ fn the_first_trade_shows_what_its_examples_say() {
     run("docs/start/first-trade.md", |server, data, blocks| {
         let banner = blocks.iter().find(|it| it.text.contains(" serves on ")).unwrap();
         let printed = server.process.output();
-        assert_eq!(printed.contains("unoptimized and slow"), cfg!(debug_assertions), "{printed}");
+        assert_eq!(printed.contains("development build"), cfg!(debug_assertions), "{printed}");
         for line in banner.text.lines().filter(|line| !line.contains('…')) {
             let line = line.replace("127.0.0.1:8080", server.http.trim_start_matches("http://"));
             let line = line.replace("./outcry-data", data);
