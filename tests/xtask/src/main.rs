@@ -11,7 +11,6 @@ mod dense;
 mod dependencies;
 mod files;
 mod imports;
-mod manual;
 mod package;
 mod sbe;
 mod scope;

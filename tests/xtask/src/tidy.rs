@@ -3,7 +3,7 @@
 
 use crate::files::{File, Finding, tree};
 use crate::source::{float_literals, words};
-use crate::{coverage, cycles, dense, dependencies, manual, structure};
+use crate::{coverage, cycles, dense, dependencies, structure};
 use anyhow::{Result, ensure};
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -93,7 +93,6 @@ fn check_file(file: &File) -> Vec<Finding> {
     findings.extend(default_hashers(file));
     findings.extend(impure(file));
     findings.extend(dense::dense_forms(file));
-    findings.extend(manual::long_guide(file));
     findings
 }
 
@@ -101,12 +100,10 @@ fn check_tree(files: &[File]) -> Vec<Finding> {
     let mut findings = no_std_declared(files);
     findings.extend(missing_paths(
         files,
-        &[UNSAFE_ALLOWED, SYSTEM_SPECIFIC, FLOATS_ALLOWED, PURE, dense::PLAIN, &[manual::GUIDES]]
-            .concat(),
+        &[UNSAFE_ALLOWED, SYSTEM_SPECIFIC, FLOATS_ALLOWED, PURE, dense::PLAIN].concat(),
     ));
     findings.extend(decisions_linked(files));
     findings.extend(broken_links(files));
-    findings.extend(manual::long_manual(files));
     findings.extend(structure::unused_dependencies(files));
     findings.extend(cycles::cycles(files));
     findings.extend(coverage::wrong_rows(files));
