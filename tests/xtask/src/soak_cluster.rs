@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 /// The commit of the released version, from which a rolling upgrade must work.
-const RELEASED: &str = "203e09b8";
+const RELEASED: &str = "23e7e37b";
 
 pub(crate) fn run(root: &Path, test: &str, arguments: &[&str]) -> Result<()> {
     let has = |flag: &str| arguments.iter().any(|it| it.split('=').next() == Some(flag));
