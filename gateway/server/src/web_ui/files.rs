@@ -1,5 +1,4 @@
-//! The web UI's files (`gateway/web/`), embedded in the binary. A debug build reads them from disk instead, so
-//! that a change shows at once.
+//! The web UI's files (`gateway/web/`), embedded in the binary.
 
 use std::io::Write;
 use std::sync::OnceLock;
@@ -19,20 +18,10 @@ const TEXT: &str = "text/plain; charset=utf-8";
 /// The number of bytes of a file's digest that form its ETag.
 const TAG_BYTES: usize = 12;
 
-#[cfg(not(debug_assertions))]
-macro_rules! content {
-    ($name:literal) => {
-        include_bytes!(concat!("../../../web/", $name))
-    };
-}
-#[cfg(debug_assertions)]
-macro_rules! content {
-    ($name:literal) => {
-        b""
-    };
-}
 macro_rules! files {
-    ($($name:literal $kind:ident,)*) => { &[$(($name, $kind, content!($name))),*] };
+    ($($name:literal $kind:ident,)*) => {
+        &[$(($name, $kind, include_bytes!(concat!("../../../web/", $name)))),*]
+    };
 }
 
 /// Name, kind and content of each.
@@ -119,18 +108,9 @@ fn gzip(bytes: &[u8]) -> Option<Vec<u8>> {
 pub(super) fn find(name: &str) -> Option<File> {
     static MADE: [OnceLock<File>; FILES.len()] = [const { OnceLock::new() }; FILES.len()];
     let place = FILES.iter().position(|file| file.0 == name)?;
-    let (name, kind, bytes) = FILES.get(place)?;
-    if cfg!(debug_assertions) {
-        return Some(File::new(kind, on_disk(name)?));
-    }
+    let (_, kind, bytes) = FILES.get(place)?;
     let made = MADE.get(place)?;
     Some(made.get_or_init(|| File::new(kind, Bytes::from_static(bytes))).clone())
-}
-
-/// Reads the current file from the source tree.
-fn on_disk(name: &str) -> Option<Bytes> {
-    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../web");
-    std::fs::read(format!("{folder}/{name}")).ok().map(Bytes::from)
 }
 
 #[cfg(test)]
