@@ -80,7 +80,6 @@ pub mod reporters;
 pub mod ring;
 pub mod runtime;
 pub mod segment;
-#[cfg(any(test, feature = "testing"))]
 pub mod sim;
 pub mod snapshot;
 pub mod spare;
@@ -105,7 +104,6 @@ pub use reporters::{Reporter, ReporterPosition};
 pub use ring::{Class, Consumer, Full, Producer};
 pub use runtime::{CursorKind, Cursors, CursorsReader, ReaderSlot, ReaderSlots, Runtime};
 pub use segment::{Identity, LogKind, SegmentHeader, Tail};
-#[cfg(any(test, feature = "testing"))]
 pub use sim::SimDisk;
 pub use snapshot::{SnapshotFacts, Snapshots};
 pub use storage::{Disk, Storage, StorageFile};

@@ -314,8 +314,7 @@ impl Writer {
         recovery::retire(storage, directory, self.options.kind, position)
     }
 
-    /// Ends the writer as the death of its process would: frames that are only in the cache stay there.
-    #[cfg(feature = "testing")]
+    /// For tests: ends the writer as the death of its process would: frames that are only in the cache stay there.
     pub fn kill(self) {
         self.syncing.stop_if_fatal(&Error::Stopped);
     }

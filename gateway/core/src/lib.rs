@@ -24,7 +24,6 @@ pub mod secret_filter;
 pub mod sizes;
 pub mod state;
 mod stop;
-#[cfg(any(test, feature = "testing"))]
 pub mod testing;
 pub mod wire;
 

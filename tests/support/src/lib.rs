@@ -1,9 +1,7 @@
 //! Helpers for the tests and benchmarks of all crates: paths in the repository, recordings, skips, seeds
 //! and waiting.
 
-#[cfg(feature = "fake-venue")]
 pub mod fake_venue;
-#[cfg(feature = "nats")]
 pub mod nats;
 pub mod wait;
 

@@ -5,7 +5,6 @@ use crate::cargo::{call, cargo, output};
 use crate::coverage::Coverage;
 use crate::crates::{CORE_TESTS, Row};
 use crate::files::tree;
-use crate::scope::Scope;
 use crate::{dependencies, testing, tidy};
 use anyhow::{Context, Result, anyhow, ensure};
 use serde_json::Value;
@@ -41,14 +40,9 @@ pub(crate) fn run(root: &Path, since: Option<&str>) -> Result<()> {
     step("tidy");
     tidy::run(root)?;
     testing::with_skip_log(root, |skip_log| {
-        let mut tested = BTreeSet::new();
-        for (scope, name) in [(Scope::Core, "the core's"), (Scope::Workspace, "the other")] {
-            step(&format!("build {name} tests"));
-            for program in build_tests(root, scope)? {
-                if tested.insert((program.package, program.target.clone())) {
-                    run_covering_tests(&program, &coverage, skip_log, &step)?;
-                }
-            }
+        step("build the tests");
+        for program in build_tests(root)? {
+            run_covering_tests(&program, &coverage, skip_log, &step)?;
         }
         Ok(())
     })?;
@@ -74,9 +68,9 @@ fn changed_files(root: &Path, since: &str) -> Result<Vec<String>> {
     Ok((changed + &new).split_terminator('\0').map(str::to_owned).collect())
 }
 
-fn build_tests(root: &Path, scope: Scope) -> Result<Vec<TestProgram>> {
+fn build_tests(root: &Path) -> Result<Vec<TestProgram>> {
     let arguments = ["test", "--no-run", "--message-format=json-render-diagnostics"];
-    let messages = output(cargo(root).args(arguments).args(scope.arguments()))?;
+    let messages = output(cargo(root).args(arguments).arg("--workspace"))?;
     let mut programs = Vec::new();
     for line in messages.lines() {
         let message: Value = serde_json::from_str(line).context("a message of cargo")?;

@@ -109,7 +109,6 @@ pub(crate) const ROWS: &[Row] = &[
     row("tests/rules", "rule-tests", "protocol story engine random-market random-log model test-support"),
     row("tests/core", CORE_TESTS, "protocol platform cli-support store bus story engine replication node inspect random-market simulation test-support random-log model"),
     row("tests/marketdata", "marketdata-tests", "protocol cli-support marketdata feed recordings"),
-    row("tests/features", "features", ANY_ABOVE),
     row("tests/fuzz", "fuzz", ANY_ABOVE),
     row("tests/bench", "bench", ANY_ABOVE),
     row("tests/soak", "soak", "protocol platform fix sdk drill test-support"),

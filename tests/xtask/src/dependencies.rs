@@ -152,10 +152,8 @@ fn placement(each: &Crate) -> Option<String> {
 
 fn forbidden_uses(each: &Crate) -> Vec<String> {
     let Some(row) = row_of(each) else { return Vec::new() };
-    // A crate names itself to turn on its feature `testing` for its integration tests.
     let is_test_helper = |used: &&Dependency| {
-        let is_helper = used.name == TEST_SUPPORT || used.name == each.package;
-        used.kind == Kind::Dev && (is_helper || each.path == APP)
+        used.kind == Kind::Dev && (used.name == TEST_SUPPORT || each.path == APP)
     };
     let used = each.dependencies.iter().filter(|it| !is_test_helper(it));
     let wrong = used.filter(|it| is_ours(&it.name) && !row.allows(&it.name));

@@ -13,7 +13,8 @@ mod files;
 mod imports;
 mod package;
 mod sbe;
-mod scope;
+#[cfg(test)]
+mod shared_build;
 mod site;
 mod soak;
 mod soak_cluster;
@@ -26,7 +27,6 @@ mod tidy;
 use anyhow::{Context, Result, bail, ensure};
 use cargo::{call, cargo, root, target_folder};
 use package::Source;
-use scope::Scope;
 use std::env;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
@@ -36,7 +36,6 @@ const USAGE: &str = "\
 usage: cargo xtask <what>
   check [--since COMMIT]       the quick check: format, tidy, the tests that cover the change, and clippy
   test [FILTER]                installs what the tests need, and runs them all
-  test --core [FILTER]         only those of the engine, the store, recovery and Raft
   fetch [--server URL]         downloads the recordings and schema files without which some tests are skipped
   package [--target TRIPLE | --program FILE] [wheel|npm|image|deb]
                                builds the named packages, or all, in dist/; from a given static
@@ -95,8 +94,7 @@ fn run(root: &Path, arguments: &[&str]) -> Result<()> {
     match arguments {
         ["check"] => check::run(root, None),
         ["check", "--since", commit] => check::run(root, Some(commit)),
-        ["test", "--core", arguments @ ..] => testing::run(root, Scope::Core, arguments),
-        ["test", arguments @ ..] => testing::run(root, Scope::Workspace, arguments),
+        ["test", arguments @ ..] => testing::run(root, arguments),
         ["fetch", flags @ ..] => call(Command::new(root.join("tests/data/fetch")).args(flags)),
         ["package", "--program", program, kinds @ ..] => {
             package::run(root, Source::Program(program), kinds)

@@ -1,7 +1,6 @@
 //! `cargo xtask test`, and the runs of single tests that other tasks start.
 
 use crate::cargo::{call, cargo, output, target_folder};
-use crate::scope::Scope;
 use crate::test_times;
 use anyhow::{Context, Result, ensure};
 use std::collections::BTreeSet;
@@ -17,18 +16,16 @@ const TESTS_PER_CORE: usize = 2;
 const TEST_THREADS: &str = "RUST_TEST_THREADS";
 
 /// Installs the programs that the tests need, and runs the tests.
-pub(crate) fn run(root: &Path, scope: Scope, arguments: &[&str]) -> Result<()> {
-    if matches!(scope, Scope::Workspace) {
-        call(&mut Command::new(root.join(".ci/tools")))?;
-    }
+pub(crate) fn run(root: &Path, arguments: &[&str]) -> Result<()> {
+    call(&mut Command::new(root.join(".ci/tools")))?;
     // Cargo calls a run of no tests a success.
     let separator = (!arguments.contains(&"--")).then_some("--");
     let mut list = cargo_test(root)?;
-    list.args(scope.arguments()).args(arguments).args(separator);
+    list.arg("--workspace").args(arguments).args(separator);
     ensure!(lists_a_test(&mut list)?, "`cargo test {}` selects no test", arguments.join(" "));
     with_skip_log(root, |log| {
         let mut tests = cargo_test(root)?;
-        tests.args(scope.arguments()).arg("--no-fail-fast");
+        tests.arg("--workspace").arg("--no-fail-fast");
         tests.args(arguments).env(SKIP_LOG, log);
         // An argument may change the order of the tests, their threads or their output.
         if arguments.is_empty() {

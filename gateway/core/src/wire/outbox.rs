@@ -565,7 +565,6 @@ impl Outbox {
     }
 
     /// Takes the queue for a test: the frames, the shared text messages behind them, and the reason to close.
-    #[cfg(any(test, feature = "testing"))]
     pub(crate) fn take_queued(&self) -> (Vec<u8>, Vec<Arc<str>>, Option<Close>) {
         let mut queue = self.lock();
         let frames = std::mem::take(&mut queue.frames);

@@ -19,7 +19,6 @@ mod sbe_requests;
 mod sender;
 mod session;
 mod sessions;
-#[cfg(any(test, feature = "testing"))]
 pub mod testing;
 #[cfg(test)]
 mod tests;
