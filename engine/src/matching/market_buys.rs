@@ -77,9 +77,13 @@ impl Engine {
         }
         self.venue.market_mut(instrument).collect().unfunded.clear();
         self.lower_market_buys(instrument, &buys, enough);
-        while let Some(clearing) = clearing_of(self)
-            && self.lower_market_buys(instrument, &buys, clearing.price)
-        {}
+        // Lowering a buy can move the price again. This ends, because the quantities only fall.
+        while let Some(clearing) = clearing_of(self) {
+            let has_lowered = self.lower_market_buys(instrument, &buys, clearing.price);
+            if !has_lowered {
+                break;
+            }
+        }
     }
 
     /// Lowers the buys to what they can pay for at this price. Returns whether it has lowered any.
@@ -179,7 +183,9 @@ impl Engine {
             return Budget { cash, on_credit: Amount::ZERO };
         }
         let short = self.short_quantity(account, market.base);
-        Budget { cash, on_credit: market.whole_lots_for(short + short) }
+        // A reversal buys the short position twice: once to close it, and once to be long by as much.
+        let reversal = short + short;
+        Budget { cash, on_credit: market.whole_lots_for(reversal) }
     }
 
     fn affordable_quantity(
