@@ -77,12 +77,17 @@ impl PositionTracker {
 
     fn read_book(&mut self, book: SourceMessage, received: Stamp) {
         self.read.book = book;
-        if !self.is_book_behind() || is_overdue(&mut self.book_behind_since, received) {
+        if !self.is_book_behind() {
             self.book_behind_since = None;
+        } else if is_overdue(&mut self.book_behind_since, received) {
+            self.give_up_logged_book();
         }
-        if self.is_book_behind() && self.book_behind_since.is_none() {
-            self.logged.book = SourceMessage::default();
-        }
+    }
+
+    /// Forgets the log's position in the book, so that this node's book is no longer behind it.
+    fn give_up_logged_book(&mut self) {
+        self.logged.book = SourceMessage::default();
+        self.book_behind_since = None;
     }
 
     /// Whether the engine has had a newer book than this node's. Nothing may be sent then.
