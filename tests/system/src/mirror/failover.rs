@@ -169,14 +169,20 @@ impl Cluster {
     }
 }
 
-/// Returns whether the fills ever exceeded those of an undisturbed node, and whether the book went back.
-fn run(seed: u64, logs_positions: bool) -> (bool, bool) {
+/// What went wrong at any time of a run.
+struct Anomalies {
+    /// The cluster has filled more than one undisturbed node.
+    has_overfilled: bool,
+    has_book_gone_back: bool,
+}
+
+fn run(seed: u64, logs_positions: bool) -> Anomalies {
     let mut undisturbed = Cluster::new(seed, false);
     let mut cluster = Cluster::new(seed, logs_positions);
     let mut random = Random::new(seed);
     cluster.nodes[1].delay = random.below(15);
     cluster.nodes[2].delay = random.below(15);
-    let mut has_exceeded = false;
+    let mut has_overfilled = false;
     for now in 1..STEPS {
         undisturbed.read_until(now);
         cluster.read_until(now);
@@ -185,20 +191,27 @@ fn run(seed: u64, logs_positions: bool) -> (bool, bool) {
         } else if random.chance(1, 40) {
             cluster.lose_venue(random.place(3), random.below(8), random.below(15));
         }
-        has_exceeded |= cluster.filled > undisturbed.filled;
+        has_overfilled |= cluster.filled > undisturbed.filled;
     }
     assert!(cluster.filled.0 > undisturbed.filled.0 / 3, "seed {seed}: the mirror hardly traded");
-    (has_exceeded, cluster.has_gone_back)
+    Anomalies { has_overfilled, has_book_gone_back: cluster.has_gone_back }
 }
 
 #[test]
 fn the_fills_never_exceed_those_of_one_undisturbed_node_and_the_book_never_goes_back() {
     for seed in 0..SEEDS {
-        assert_eq!(run(seed, true), (false, false), "seed {seed}");
+        let anomalies = run(seed, true);
+        assert!(!anomalies.has_overfilled, "seed {seed}: a trade has filled orders twice");
+        assert!(!anomalies.has_book_gone_back, "seed {seed}: an older book replaced a newer one");
     }
 }
 
 #[test]
-fn without_positions_in_the_log_both_happen() {
-    assert!((0..SEEDS).any(|seed| run(seed, false) == (true, true)));
+fn without_positions_in_the_log_a_failover_can_fill_too_much() {
+    assert!((0..SEEDS).any(|seed| run(seed, false).has_overfilled));
+}
+
+#[test]
+fn without_positions_in_the_log_a_failover_can_take_the_book_back() {
+    assert!((0..SEEDS).any(|seed| run(seed, false).has_book_gone_back));
 }
