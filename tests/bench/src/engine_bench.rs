@@ -207,7 +207,7 @@ mod tests {
     }
 
     #[test]
-    fn a_short_run_checks_its_own_work() {
+    fn a_short_run_reports_the_trades_of_its_workload_for_every_contestant() {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("figures.json");
         let options = Arguments {
@@ -222,8 +222,22 @@ mod tests {
         };
         let mut lines = Vec::new();
         run(&options, vec![], &mut |line| lines.push(line.to_owned())).unwrap();
-        assert_eq!(lines.len(), 15, "{lines:#?}");
-        let kept = fs::read_to_string(file).unwrap();
-        assert!(kept.contains("\"name\": \"pipeline, memory\""), "{kept}");
+        let figures: Value = serde_json::from_slice(&fs::read(file).unwrap()).unwrap();
+
+        let mix = &figures["mixes"][0];
+        let expected = Workload::generate(Mix::A, options.operations).outcome;
+        assert!(expected.trades > 0);
+        assert_eq!(mix["trades"], expected.trades);
+        assert_eq!(mix["hash"], format!("{:016x}", expected.hash));
+
+        let contestants = mix["contestants"].as_array().unwrap();
+        assert_eq!(contestants.len(), contest::ours().len());
+        for contestant in contestants {
+            assert_eq!(contestant["trades_alike"], true, "{contestant}");
+            let rates = contestant["operations_per_second"].as_array().unwrap();
+            assert_eq!(rates.len(), options.rounds, "{contestant}");
+            let row = format!("{}: {}", Mix::A.name(), contestant["name"].as_str().unwrap());
+            assert!(lines.iter().any(|line| line.starts_with(&row)), "{row} in {lines:#?}");
+        }
     }
 }
