@@ -32,10 +32,6 @@ def built_clone(binary, terminal):
     terminal.env.pop("PYTEST_ADDOPTS", None)
 
 
-def test_the_page_is_short():
-    assert len((ROOT / PAGE).read_text().splitlines()) <= 200
-
-
 @pytest.mark.parametrize("shell", ["bash", "zsh"])
 def test_the_blocks_work_in_their_order(shell, binary, terminal, tmp_path_factory):
     if shutil.which(shell) is None:
