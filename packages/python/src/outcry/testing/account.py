@@ -9,9 +9,10 @@ import secrets
 import time
 from collections.abc import Mapping
 from decimal import Decimal
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, Any
 from urllib.parse import urlencode
 
+from outcry.testing.admin_client import Stock
 from outcry.testing.amounts import Number, text
 from outcry.testing.connection import Connection, Refused, escaped
 from outcry.testing.names import api_symbol
@@ -25,14 +26,6 @@ FUNDS: Mapping[str, Number] = {"BTC": 10, "ETH": 100, "LTC": 1000, "USDT": 1_000
 PAGE_LENGTH = 1000
 _FUTURES_PATHS = {"myTrades": "userTrades"}
 _NAME_FIELDS = ("account", "asset", "quote", "symbol")
-
-
-class Stock(NamedTuple):
-    """A recorded stock may be named like a pair, so its symbol can differ from the name of its shares."""
-
-    symbol: str
-    shares: str
-    currency: str
 
 
 class Account:
