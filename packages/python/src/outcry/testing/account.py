@@ -9,16 +9,13 @@ import secrets
 import time
 from collections.abc import Mapping
 from decimal import Decimal
-from typing import TYPE_CHECKING, Any
+from typing import Any
 from urllib.parse import urlencode
 
-from outcry.testing.admin_client import Stock
+from outcry.testing.admin_client import AdminClient, Stock
 from outcry.testing.amounts import Number, text
 from outcry.testing.connection import Connection, Refused, escaped
 from outcry.testing.names import api_symbol
-
-if TYPE_CHECKING:
-    from outcry.testing.server import Running
 
 FUNDS: Mapping[str, Number] = {"BTC": 10, "ETH": 100, "LTC": 1000, "USDT": 1_000_000}
 """The default balances of a test account."""
@@ -39,7 +36,7 @@ class Account:
 
     def __init__(
         self,
-        server: Running,
+        server: AdminClient,
         name: str,
         funds: Mapping[str, Number],
         *,

@@ -8,12 +8,10 @@ import time
 from collections.abc import Iterator
 from datetime import date, datetime, timedelta, timezone
 from decimal import Decimal
-from typing import TYPE_CHECKING, Any, Union
+from typing import Any, Union
 
+from outcry.testing.account import Account
 from outcry.testing.connection import Refused
-
-if TYPE_CHECKING:
-    from outcry.testing.account import Account
 
 Duration = Union[str, timedelta]
 """A length of time, as in "30ms", "5m" or "1d"."""

@@ -14,16 +14,17 @@ from types import TracebackType
 from typing import TYPE_CHECKING, Any, Literal, TypeVar
 from urllib.parse import urlsplit
 
-from outcry.testing import report, waiting
+from outcry.testing import waiting
 from outcry.testing.account import Account
 from outcry.testing.amounts import Number, positive, text
 from outcry.testing.bots import Bot
 from outcry.testing.connection import Connection, Refused, escaped
-from outcry.testing.faults import Fault, Hit, rule_of
+from outcry.testing.faults import Fault, Hit, report_lines, rule_of
 from outcry.testing.isolation import WAY_OUT, Isolation
 from outcry.testing.lane import Lane
 from outcry.testing.market import Market
 from outcry.testing.names import FILTER_FIELDS, VOLATILITY_AUCTION_SECONDS, api_symbol, check_names
+from outcry.testing.report import Reporter
 from outcry.testing.trader import Trader
 
 if TYPE_CHECKING:
@@ -40,6 +41,8 @@ def _level_texts(levels: Levels) -> list[list[str]]:
 class Exchange(Trader):
     """One test's handle on the exchange: its own account, and a counterparty account, `others`."""
 
+    server: Running
+
     def __init__(
         self, server: Running, name: str, funds: Mapping[str, Number], others: Account, *, short_sales: bool = False
     ) -> None:
@@ -48,12 +51,11 @@ class Exchange(Trader):
         self._faults: list[Fault] = []
         self._bots: list[Bot] = []
         self._undo: dict[str, dict[str, Any]] = {}
-        self._before_restarts: list[str] = []
-        self._activity_at_close: list[str] | None = None
         self._moved_contracts: set[str] = set()
         self._cleanup = contextlib.ExitStack()
         self._is_closed = False
         self._lane = self._open_lane()
+        self._reporter = Reporter(self, others, self._lane, self._bots)
         self.http = (self._lane or server).http
         self.ws = (self._lane or server).ws
 
@@ -142,12 +144,12 @@ class Exchange(Trader):
         Fails after `timeout` seconds, or as soon as the last bot of `start_bot` has exited with an error.
         """
         __tracebackhide__ = True
-        return waiting.wait(self, condition, timeout)
+        return waiting.wait(self._reporter, condition, timeout)
 
     async def wait_for_async(self, condition: Callable[[], T | Awaitable[T]], timeout: float = 10) -> T:
         """As `wait_for`, but the event loop runs meanwhile, and `condition` may be an `async` function."""
         __tracebackhide__ = True
-        return await waiting.wait_async(self, condition, timeout)
+        return await waiting.wait_async(self._reporter, condition, timeout)
 
     def requests(self, method: str | None = None) -> list[dict[str, Any]]:
         """What the bot has sent, with the responses. `method` is a name of the WebSocket API, also for REST."""
@@ -158,7 +160,7 @@ class Exchange(Trader):
     # The market
 
     def _market(self, symbol: str) -> Market:
-        return Market(self.others, self._stored_name(symbol))
+        return Market(self.others, self._stored_name(symbol), self.server._second_counterparty)
 
     def bid(self, symbol: str, price: Number, quantity: Number) -> dict[str, Any]:
         """Places a limit buy order from the counterparty account."""
@@ -294,7 +296,7 @@ class Exchange(Trader):
         self._change(path, {FILTER_FIELDS[name][1]: text(value) for name, value in filters.items()}, before)
 
     def _spot_filters(self, symbol: str) -> dict[str, str]:
-        market = Market(self.others, symbol)
+        market = Market(self.others, symbol, self.server._second_counterparty)
         return {field: text(market.filter(kind, field)) for kind, field in FILTER_FIELDS.values()}
 
     def set_volatility_band(self, symbol: str, band: Number) -> None:
@@ -392,7 +394,7 @@ class Exchange(Trader):
         name = name or f"{self.name}.{rule['do']}-{len(self._faults) + 1}"
         if any(it.name == name and not it._is_ending for it in self._faults):
             raise ValueError(f"the rule {name} is already in force: remove it first, or choose another name")
-        self._faults.append(Fault(self, name, rule, required, on_hit))
+        self._faults.append(Fault(self, self._reporter, name, rule, required, on_hit))
         return self._faults[-1]
 
     def restart(self, *, crash: bool = False, downtime: float = 0) -> None:
@@ -404,8 +406,7 @@ class Exchange(Trader):
             fault._end()
         if self._lane:
             self._lane.requests()
-        # The exchange keeps requests and rejections only until it stops.
-        self._before_restarts += [*report.of_exchange(self, with_orders=False), "the exchange was restarted"]
+        self._reporter.keep_before_restart()
 
     def _after_restart(self) -> None:
         if self._lane:
@@ -420,13 +421,7 @@ class Exchange(Trader):
 
     def report(self) -> str:
         """The bot's requests and output, the rejections, the hits of fault rules, and `explain` of the orders."""
-        return report.text_of(self, with_orders=True)
-
-    def _activity(self) -> str:
-        return report.text_of(self, with_orders=False)
-
-    def _failed_bot(self) -> bool:
-        return bool(self._bots) and (self._bots[-1].process.poll() or 0) > 0
+        return self._reporter.report(report_lines(self._faults))
 
     def _fail(self) -> str:
         """Keeps the data folder of a failed test, and returns its report."""
@@ -449,10 +444,6 @@ class Exchange(Trader):
         with contextlib.ExitStack() as stops:
             for bot in reversed(self._bots):
                 stops.callback(bot.stop)
-
-    def _keep_activity(self) -> None:
-        """The exchange deletes the record of the requests together with the lane."""
-        self._activity_at_close = report.of_exchange(self, with_orders=False)
 
     def _repay_debts(self) -> None:
         """In a market that is kept, a loan would use up borrowable shares, and its buy-in would trade later."""
@@ -478,7 +469,7 @@ class Exchange(Trader):
             steps.callback(self._repay_debts)
             if self._lane:
                 steps.callback(self._lane.close)
-                steps.callback(self._keep_activity)
+                steps.callback(self._reporter.keep_before_close)
             steps.callback(self._remove_faults)
             steps.callback(self._stop_bots)
 

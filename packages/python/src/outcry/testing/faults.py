@@ -7,17 +7,17 @@ import time
 from collections.abc import Callable, Mapping, Sequence
 from http.client import responses
 from types import TracebackType
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
+from outcry.testing.account import Account
 from outcry.testing.connection import Refused, escaped
 from outcry.testing.names import check_names
-
-if TYPE_CHECKING:
-    from outcry.testing.exchange import Exchange
+from outcry.testing.report import READ_ERRORS, Reporter
 
 Hit = dict[str, Any]
 
 POLL_SECONDS = 0.25
+HITS_SHOWN = 10
 
 # Each action, and the field that takes its value.
 _ACTIONS = {
@@ -66,17 +66,19 @@ class Fault:
 
     def __init__(
         self,
-        exchange: Exchange,
+        account: Account,
+        reporter: Reporter,
         name: str,
         rule: Mapping[str, Any],
         required: bool,
         on_hit: Callable[[Hit], object] | None,
     ) -> None:
         self.name = name
-        self._exchange = exchange
+        self._account = account
+        self._reporter = reporter
         self._path = f"faults/{escaped(name)}"
         self._is_required = required
-        self._state: dict[str, Any] = exchange._admin("PUT", self._path, rule)
+        self._state: dict[str, Any] = account._admin("PUT", self._path, rule)
         self._final_hits: list[Hit] | None = None
         self._last_awaited = 0
         self._is_ending = False
@@ -94,8 +96,8 @@ class Fault:
         __tracebackhide__ = True
         end = time.monotonic() + timeout
         while not (hits := self._hits_after(self._last_awaited, POLL_SECONDS)):
-            if time.monotonic() > end or self._final_hits is not None or self._exchange._failed_bot():
-                raise AssertionError(f"no hit came for {self._describe()}\n{self._exchange._activity()}")
+            if time.monotonic() > end or self._final_hits is not None or self._reporter.has_failed_bot():
+                raise AssertionError(f"no hit came for {self._describe()}\n{self._reporter.activity()}")
         self._last_awaited = hits[0]["number"]
         return hits[0]
 
@@ -110,7 +112,7 @@ class Fault:
         if is_required and not self._state["hit"]:
             raise AssertionError(
                 f"{self._describe()} never hit: make the bot do what it matches, or pass required=False\n"
-                + self._exchange._activity()
+                + self._reporter.activity()
             )
 
     def _end(self) -> None:
@@ -121,7 +123,7 @@ class Fault:
             self._watcher.join()
         hits = self.hits()
         try:
-            self._state = self._exchange._admin("DELETE", self._path)
+            self._state = self._account._admin("DELETE", self._path)
         except Refused as refused:
             # 404 means that it was deleted through the admin API or the web UI.
             if refused.status != 404:
@@ -134,7 +136,7 @@ class Fault:
 
     def _describe(self) -> str:
         if self._final_hits is None:
-            rules = self._exchange._admin("GET", "faults")
+            rules = self._account._admin("GET", "faults")
             self._state = next((it for it in rules if it["name"] == self.name), self._state)
         state = self._state
         return f"rule {self.name} ({state['summary']}; {state['matched']} matched, {state['hit']} hit)"
@@ -143,7 +145,7 @@ class Fault:
         if self._final_hits is not None:
             return [it for it in self._final_hits if it["number"] > number]
         try:
-            hits: list[Hit] = self._exchange._admin("GET", f"{self._path}/hits?after={number}&wait={seconds}")
+            hits: list[Hit] = self._account._admin("GET", f"{self._path}/hits?after={number}&wait={seconds}")
         except Refused as refused:
             if refused.status != 404:
                 raise
@@ -161,7 +163,7 @@ class Fault:
         except BaseException as error:
             self._error = error
         finally:
-            self._exchange.server._connection.close()
+            self._account.server._connection.close()
 
     def __enter__(self) -> Fault:
         return self
@@ -173,3 +175,14 @@ class Fault:
         if error is not None:
             self._dismiss()
         self.remove()
+
+
+def report_lines(faults: Sequence[Fault]) -> list[str]:
+    """Each rule with its last hits, for the report of a failed test."""
+    lines = []
+    for fault in faults:
+        try:
+            lines += [fault._describe(), *(f"  {hit['summary']}" for hit in fault.hits()[-HITS_SHOWN:])]
+        except READ_ERRORS as error:
+            lines.append(f"cannot read the rule {fault.name}: {error}")
+    return lines

@@ -4,13 +4,11 @@ from __future__ import annotations
 
 from collections import deque
 from difflib import get_close_matches
-from typing import TYPE_CHECKING, Any
+from typing import Any
 from urllib.parse import urlsplit
 
+from outcry.testing.admin_client import AdminClient
 from outcry.testing.connection import Connection, Refused, escaped
-
-if TYPE_CHECKING:
-    from outcry.testing.server import Running
 
 REQUESTS_KEPT = 100_000
 
@@ -18,7 +16,7 @@ REQUESTS_KEPT = 100_000
 class Lane:
     """Fault rules of the test match only this port, which has its own counter of request weight."""
 
-    def __init__(self, server: Running, name: str) -> None:
+    def __init__(self, server: AdminClient, name: str) -> None:
         self._server = server
         self._name = name
         self._requests: deque[dict[str, Any]] = deque(maxlen=REQUESTS_KEPT)

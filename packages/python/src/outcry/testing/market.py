@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from decimal import Decimal
 from typing import Any
 
@@ -16,10 +16,11 @@ COUNTERPARTY_WALLET = 10_000_000_000
 
 
 class Market:
-    """A spot symbol or a contract, by its stored name."""
+    """A spot symbol or a contract, by its stored name. `partner` returns the second counterparty of a contract."""
 
-    def __init__(self, others: Account, symbol: str) -> None:
+    def __init__(self, others: Account, symbol: str, partner: Callable[[], Account]) -> None:
         self._others = others
+        self._partner = partner
         self.symbol = symbol
         self.path = f"instruments/{escaped(symbol)}"
         self.contract = others.server._contracts().get(symbol)
@@ -53,7 +54,7 @@ class Market:
         if liquidity is not None:
             body["liquidity"] = text(liquidity)
         if self.contract and not mark_only:
-            body["partner"] = self._funded(self._others.server._second_counterparty()).name
+            body["partner"] = self._funded(self._partner()).name
         self._check_daily_limit(Decimal(text(price)))
         self._trade(f"{self.path}/move", body)
 

@@ -4,36 +4,70 @@ from __future__ import annotations
 
 import inspect
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from http.client import HTTPException
-from typing import TYPE_CHECKING
 
+from outcry.testing.account import Account
+from outcry.testing.bots import Bot
 from outcry.testing.connection import Refused, escaped
+from outcry.testing.lane import Lane
 
-if TYPE_CHECKING:
-    from outcry.testing.exchange import Exchange
+READ_ERRORS = (OSError, HTTPException, Refused, RuntimeError)
+"""A report names these errors in its text, so that they do not hide the test's own failure."""
 
-HITS_SHOWN = 10
-_READ_ERRORS = (OSError, HTTPException, Refused, RuntimeError)
 _CONTROL_CHARACTERS = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f]")
 
 
-def text_of(exchange: Exchange, *, with_orders: bool) -> str:
-    """What the bot has done so far. `with_orders` adds the fault rules, the debts and the orders."""
-    lines = [*exchange._before_restarts, *of_exchange(exchange, with_orders=with_orders), *_bots(exchange)]
-    return _CONTROL_CHARACTERS.sub(lambda found: f"\\x{ord(found[0]):02x}", "\n".join(lines))
+class Reporter:
+    """Tells what the bots of one test have done. `bots` is the test's own list, which grows as it starts them."""
 
+    def __init__(self, account: Account, others: Account, lane: Lane | None, bots: Sequence[Bot]) -> None:
+        self._account = account
+        self._others = others
+        self._lane = lane
+        self._bots = bots
+        self._before_restarts: list[str] = []
+        self._activity_at_close: list[str] | None = None
 
-def of_exchange(exchange: Exchange, *, with_orders: bool) -> list[str]:
-    lane = exchange.name if exchange._lane and exchange._lane.is_open else None
-    wanted = {"language": "python", "lane": lane, "counterparty": exchange.others.name, "withOrders": with_orders}
-    wanted["wasRestarted"] = bool(exchange._before_restarts)
-    try:
-        report = exchange._admin("POST", f"accounts/{escaped(exchange.name)}/report", wanted)
-    except _READ_ERRORS as error:
-        report = {"activity": [f"cannot read the report of the exchange: {error}"], "orders": []}
-    activity = exchange._activity_at_close or report["activity"]
-    return [*activity, *(_faults(exchange) if with_orders else []), *report["orders"]]
+    def activity(self) -> str:
+        """The requests, the rejections and the bots' output so far."""
+        return self._text(self._read(with_orders=False))
+
+    def report(self, fault_lines: Sequence[str]) -> str:
+        """The activity, with these lines about the fault rules, the debts and the orders."""
+        return self._text(self._read(with_orders=True, fault_lines=fault_lines))
+
+    def has_failed_bot(self) -> bool:
+        """Whether the bot that was started last has exited with an error."""
+        return bool(self._bots) and (self._bots[-1].process.poll() or 0) > 0
+
+    def keep_before_restart(self) -> None:
+        """The exchange keeps requests and rejections only until it stops."""
+        self._before_restarts += [*self._read(with_orders=False), "the exchange was restarted"]
+
+    def keep_before_close(self) -> None:
+        """The exchange deletes the record of the requests together with the lane."""
+        self._activity_at_close = self._read(with_orders=False)
+
+    def _read(self, *, with_orders: bool, fault_lines: Sequence[str] = ()) -> list[str]:
+        name = self._account.name
+        wanted = {
+            "language": "python",
+            "lane": name if self._lane and self._lane.is_open else None,
+            "counterparty": self._others.name,
+            "withOrders": with_orders,
+            "wasRestarted": bool(self._before_restarts),
+        }
+        try:
+            report = self._account._admin("POST", f"accounts/{escaped(name)}/report", wanted)
+        except READ_ERRORS as error:
+            report = {"activity": [f"cannot read the report of the exchange: {error}"], "orders": []}
+        activity = self._activity_at_close or report["activity"]
+        return [*activity, *fault_lines, *report["orders"]]
+
+    def _text(self, of_exchange: Sequence[str]) -> str:
+        lines = [*self._before_restarts, *of_exchange, *_bot_lines(self._bots)]
+        return _CONTROL_CHARACTERS.sub(lambda found: f"\\x{ord(found[0]):02x}", "\n".join(lines))
 
 
 def source_of(function: Callable[[], object]) -> str:
@@ -43,19 +77,9 @@ def source_of(function: Callable[[], object]) -> str:
         return repr(function)
 
 
-def _faults(exchange: Exchange) -> list[str]:
+def _bot_lines(bots: Sequence[Bot]) -> list[str]:
     lines = []
-    for fault in exchange._faults:
-        try:
-            lines += [fault._describe(), *(f"  {hit['summary']}" for hit in fault.hits()[-HITS_SHOWN:])]
-        except _READ_ERRORS as error:
-            lines.append(f"cannot read the rule {fault.name}: {error}")
-    return lines
-
-
-def _bots(exchange: Exchange) -> list[str]:
-    lines = []
-    for bot in exchange._bots:
+    for bot in bots:
         status = bot.process.poll()
         state = "is running" if status is None else f"ended with status {status}"
         output = [f"  {line}" for line in bot.output().splitlines()]

@@ -6,12 +6,9 @@ import asyncio
 import inspect
 import time
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
-from typing import TYPE_CHECKING, Any, TypeVar, cast
+from typing import Any, TypeVar, cast
 
-from outcry.testing import report
-
-if TYPE_CHECKING:
-    from outcry.testing.exchange import Exchange
+from outcry.testing.report import Reporter, source_of
 
 T = TypeVar("T")
 
@@ -21,17 +18,19 @@ ATTEMPT_SECONDS_MIN = 1
 
 
 class _Attempts:
-    def __init__(self, exchange: Exchange, condition: Callable[[], object], timeout: float) -> None:
+    def __init__(self, reporter: Reporter, condition: Callable[[], object], timeout: float) -> None:
         if not callable(condition):
             raise TypeError("wait_for() takes a function, as in wait_for(lambda: exchange.open_orders())")
-        self._exchange, self._condition, self._timeout = exchange, condition, timeout
+        self._reporter = reporter
+        self._condition = condition
+        self._timeout = timeout
         self._end = time.monotonic() + timeout
         self._cause = ""
 
     def begin(self) -> float:
         """Returns the seconds that this attempt may take."""
         left = self._end - time.monotonic()
-        if self._exchange._failed_bot():
+        if self._reporter.has_failed_bot():
             self._cause = "the bot exited with an error"
         elif left < 0:
             self._cause = f"{self._timeout:g} s passed"
@@ -41,13 +40,14 @@ class _Attempts:
         """Raises if this was the last attempt."""
         __tracebackhide__ = True
         if self._cause:
-            source, activity = report.source_of(self._condition), self._exchange._activity()
+            source = source_of(self._condition)
+            activity = self._reporter.activity()
             raise AssertionError(f"{self._cause} while waiting for `{source}`, which last {how}\n{activity}")
 
 
-def wait(exchange: Exchange, condition: Callable[[], T], timeout: float) -> T:
+def wait(reporter: Reporter, condition: Callable[[], T], timeout: float) -> T:
     __tracebackhide__ = True
-    attempts = _Attempts(exchange, condition, timeout)
+    attempts = _Attempts(reporter, condition, timeout)
     while True:
         attempts.begin()
         try:
@@ -60,9 +60,9 @@ def wait(exchange: Exchange, condition: Callable[[], T], timeout: float) -> T:
         time.sleep(POLL_SECONDS)
 
 
-async def wait_async(exchange: Exchange, condition: Callable[[], T | Awaitable[T]], timeout: float) -> T:
+async def wait_async(reporter: Reporter, condition: Callable[[], T | Awaitable[T]], timeout: float) -> T:
     __tracebackhide__ = True
-    attempts = _Attempts(exchange, condition, timeout)
+    attempts = _Attempts(reporter, condition, timeout)
     while True:
         seconds = attempts.begin()
         try:
