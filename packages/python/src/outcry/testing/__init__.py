@@ -15,10 +15,10 @@ from outcry.testing.amounts import Number
 from outcry.testing.backtest import connect
 from outcry.testing.clock import Clock
 from outcry.testing.connection import Refused
-from outcry.testing.exchange import Exchange
+from outcry.testing.exchange import Exchange, Running
 from outcry.testing.faults import Fault
 from outcry.testing.process import SETTINGS
-from outcry.testing.server import Running, Server
+from outcry.testing.server import Server
 from outcry.testing.trader import Trader
 
 __all__ = [

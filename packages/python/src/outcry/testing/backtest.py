@@ -6,7 +6,7 @@ import os
 from collections.abc import Mapping
 from typing import Any
 
-from outcry.testing.server import Running
+from outcry.testing.exchange import Running
 from outcry.testing.trader import Trader
 
 _VARIABLES = ("BASE_HTTP", "KEY_A", "SECRET_A")

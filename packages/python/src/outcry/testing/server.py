@@ -1,8 +1,7 @@
-"""The exchange as a whole: its admin API, its accounts, and a new market for each test."""
+"""A private exchange process, with a new market for each test."""
 
 from __future__ import annotations
 
-import itertools
 import os
 import time
 from collections.abc import Callable, Mapping, Sequence
@@ -11,125 +10,12 @@ from urllib.parse import urlsplit
 
 from outcry import binary
 from outcry.testing import launch
-from outcry.testing.account import FUNDS, Account
-from outcry.testing.admin_client import AdminClient
 from outcry.testing.amounts import Number
 from outcry.testing.clock import Duration, Speed, Time
-from outcry.testing.exchange import Exchange
+from outcry.testing.exchange import Running
 from outcry.testing.extras import Extras
 from outcry.testing.process import Process
 
-COUNTERPARTY_BALANCE = 10_000_000_000
-STOCK_CASH = 1_000_000
-STOCK_SHARES = {"STK001": 1000, "STK002": 1000, "STK003": 1000}
-RECORDING_FUNDS = 10_000
-"""In a recorded market, an account has this much of each quote asset by default, and nothing else."""
-
-
-class Running(AdminClient):
-    """A client for an exchange that is already running. It needs the admin API token.
-
-    `lanes`: give each test a port of its own. That port is on the exchange's loopback interface, so leave this off
-    for a container or another machine. `short_sales`: accounts may sell stocks short, and start with cash alone.
-    """
-
-    def __init__(self, http: str, token: str, *, lanes: bool = False, short_sales: bool = False) -> None:
-        super().__init__(http, token)
-        self._has_lanes = lanes
-        self._has_short_sales = short_sales
-        self._exchanges: list[Exchange] = []
-        self._partner: Account | None = None
-        self._funds: Mapping[str, Number] | None = None
-        self._open_market()
-
-    def _open_market(self) -> None:
-        self._market_number += 1
-        self._known_instruments = self._known_stocks = self._partner = None
-        self._numbers = itertools.count(1)
-        self._taken = {it["name"] for it in self._admin("GET", "accounts")}
-        name = self._name("others") if "others" in self._taken else "others"
-        self._others = Account(self, name, {}, unlimited=True)
-        symbols = self._others._public("exchangeInfo")["symbols"]
-        for asset in sorted({it[side] for it in symbols for side in ("baseAsset", "quoteAsset")}):
-            self._others.deposit(asset, COUNTERPARTY_BALANCE)
-
-    def _second_counterparty(self) -> Account:
-        self._partner = self._partner or Account(self, self._name("others"), {}, unlimited=True)
-        return self._partner
-
-    def account(self, funds: Mapping[str, Number] | None = None, *, short_sales: bool | None = None) -> Account:
-        """Creates an account with an API key. `short_sales` replaces the option of that name."""
-        may_sell_short = self._may_sell_short(short_sales)
-        self._note_change()
-        return Account(self, self._name("test"), self._opening_funds(funds, may_sell_short), short_sales=may_sell_short)
-
-    def exchange(self, funds: Mapping[str, Number] | None = None, *, short_sales: bool | None = None) -> Exchange:
-        """Creates an account, and returns the `Exchange` that a test uses it through."""
-        release = self._acquire()
-        try:
-            may_sell_short = self._may_sell_short(short_sales)
-            self._note_change()
-            funds = self._opening_funds(funds, may_sell_short)
-            exchange = Exchange(self, self._name("test"), funds, self._others, short_sales=may_sell_short)
-        except BaseException:
-            release()
-            raise
-        self._exchanges.append(exchange)
-        exchange._cleanup.callback(release)
-        exchange._cleanup.callback(self._exchanges.remove, exchange)
-        return exchange
-
-    def _may_sell_short(self, short_sales: bool | None) -> bool:
-        may_sell_short = self._has_short_sales if short_sales is None else short_sales
-        if not may_sell_short:
-            return False
-        # A recording's stocks are lent only if the exchange was started with short sales.
-        lendable = self._lendable_symbols()
-        if lendable.isdisjoint(self._others._recorded_symbols() or lendable):
-            raise ValueError(
-                "this market has no stock that can be sold short: start it with stocks=True and short_sales=True"
-            )
-        return True
-
-    def _opening_funds(self, funds: Mapping[str, Number] | None, may_sell_short: bool) -> Mapping[str, Number]:
-        chosen = self._funds if funds is None else funds
-        if chosen is not None:
-            return chosen
-        if not may_sell_short and not self._is_stock_exchange():
-            has_recorded_stock = not self._stocks().keys().isdisjoint(self._others._recorded_symbols())
-            return self._recording_funds() if has_recorded_stock else FUNDS
-        stocks = self._stocks()
-        cash = {stock.currency: STOCK_CASH for stock in stocks.values()}
-        shares = {stock: quantity for stock, quantity in STOCK_SHARES.items() if stock in stocks}
-        return cash if may_sell_short else {**shares, **cash}
-
-    def _recording_funds(self) -> Mapping[str, Number]:
-        """Holdings of the base asset would add their own profit to the bot's."""
-        recorded = self._others._recorded_symbols()
-        symbols = self._others._public("exchangeInfo")["symbols"]
-        assets = [known["quoteAsset"] for known in symbols if known["symbol"] in recorded]
-        assets += [contract["wallet"] for symbol, contract in self._contracts().items() if symbol in recorded]
-        return dict.fromkeys(assets, RECORDING_FUNDS)
-
-    def _is_stock_exchange(self) -> bool:
-        return 0 < len(self._lendable_symbols()) == len(self._instruments())
-
-    def _program(self) -> str:
-        return os.fspath(binary())
-
-    def restart(self, *, crash: bool = False, downtime: float = 0) -> None:
-        raise RuntimeError("this exchange was started elsewhere: only a `Server` can be restarted")
-
-    def keep_data(self) -> Path | None:
-        """Keeps the data folder after the test and returns it; None for an exchange that was started elsewhere."""
-        return None
-
-    def _name(self, prefix: str) -> str:
-        return next(name for number in self._numbers if (name := f"{prefix}-{number}") not in self._taken)
-
-    def _acquire(self) -> Callable[[], None]:
-        """Registers a user of the current market, such as a test. The result unregisters it."""
-        return lambda: None
 
 
 class Server(Running):
