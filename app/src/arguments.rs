@@ -4,13 +4,14 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use bot_runner::account::{AccountFlags, KeyKind};
-use bot_runner::generated::PriceFlags;
 use bot_runner::image::ImageFlags;
 use bot_runner::isolation::BotAccess;
+use bot_runner::key::KeyKind;
 use clap::{Args, Subcommand, ValueEnum};
 use cli_support::open::path_parser;
 use cli_support::report_file::ReportFile;
+use demo_flags::account::AccountFlags;
+use demo_flags::generated::PriceFlags;
 use drill::{DrillBot, Failover};
 use user_input::duration;
 

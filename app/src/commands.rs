@@ -5,13 +5,13 @@ use std::path::Path;
 use std::thread::available_parallelism;
 
 use anyhow::{Context, Result, bail, ensure};
-use bot_runner::generated::is_generated;
 use certify::Certify;
 use cli_support::Signals;
 use cli_support::escaped::escaped;
 use config::import::{import, write_tables};
 use config::local::ClusterSettings;
 use config::{Account, Changes, Config, Deletions, Fused, KeyText, Local, Plan, plan};
+use demo_flags::generated::is_generated;
 use engine::Engine;
 use gateway_core::exchange_info;
 use marketdata::names::Pair;

@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 
 use anyhow::{Context, Result, anyhow, ensure};
-use bot_runner::generated::PriceFlags;
 use cli_support::escaped::Escaped;
 use cli_support::text::decimal;
 use config::generated::{self, Generated};
 use config::{Config, history};
+use demo_flags::generated::PriceFlags;
 use marketdata::names::{CONTRACT_SUFFIX, DEFAULT_SYMBOLS_WORD, Pair};
 use protocol::{Price, SCALE};
 use toml::{Table, Value, toml};

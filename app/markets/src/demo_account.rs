@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Result, ensure};
-use bot_runner::account::AccountFlags;
 use config::contract::WALLET_SUFFIX;
 use config::{Config, Deposit, Fees, Source, Venue};
+use demo_flags::account::AccountFlags;
 use node::venue::{Rates, VenueState};
 use protocol::command::{AccountName, TransferId};
 use protocol::instrument::AssetName;

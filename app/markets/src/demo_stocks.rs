@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use anyhow::{Context, Result, ensure};
-use bot_runner::generated::hours_around_the_clock;
 use cli_support::escaped::Escaped;
+use demo_flags::generated::hours_around_the_clock;
 use marketdata::names::DEFAULT_SYMBOLS_WORD;
 use toml::{Table, Value, toml};
 

@@ -5,13 +5,14 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use backtest::comparison::Variable;
-use bot_runner::account::{AccountFlags, KeyKind};
 use bot_runner::image::ImageFlags;
 use bot_runner::isolation::Isolation;
+use bot_runner::key::KeyKind;
 use clap::builder::Resettable;
 use clap::{Arg, Args, value_parser};
 use cli_support::open::path_parser;
 use cli_support::report_file::ReportFile;
+use demo_flags::account::AccountFlags;
 use gateway_faults::parse_latency;
 use markets::time;
 use protocol::Stamp;

@@ -7,8 +7,8 @@ use std::sync::atomic::AtomicBool;
 
 use anyhow::{Context, Result, ensure};
 use backtest::plan::{Pace, Plan};
-use bot_runner::account::AccountFlags;
 use config::{Config, Deposit, Source, Venue};
+use demo_flags::account::AccountFlags;
 use feed::update::Detail;
 use markets::contracts::MirroredContract;
 use markets::demo_account::{ACCOUNT, add_unlisted};

@@ -23,10 +23,10 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
-use bot_runner::generated::PriceFlags;
 use cli_support::Signals;
 use cli_support::text::shell_word;
 use config::local::listen_address;
+use demo_flags::generated::PriceFlags;
 use drill::{ClusterClient, NodeStatus};
 use markets::demo::{DemoMarket, parse_pairs};
 use markets::demo_stocks::DemoStocks;

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::io::{Read, Write};
 
 use anyhow::{Result, bail, ensure};
-use bot_runner::generated::RECORDING as GENERATED;
+use demo_flags::generated::RECORDING as GENERATED;
 use gateway::Language;
 use live_feed::generated::{api_of, expand_source};
 use serde::Deserialize;

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use anyhow::{Context, Result, bail, ensure};
-use bot_runner::generated::hours_around_the_clock;
 use cli_support::text::decimal;
+use demo_flags::generated::hours_around_the_clock;
 use gateway::Language;
 use markets::demo_stocks::{SYMBOL_LENGTH_MAX, VOLATILITY_AUCTION_S};
 use protocol::Price;

@@ -9,10 +9,10 @@ use std::io::Write;
 use std::path::PathBuf;
 
 use anyhow::{Result, ensure};
-use bot_runner::generated::{PriceFlags, is_generated};
 use clap::{ArgGroup, Args, Subcommand};
 use cli_support::open::path_parser;
 use config::Config;
+use demo_flags::generated::{PriceFlags, is_generated};
 use marketdata::mirror::Speed;
 use marketdata::names::Pair;
 use markets::demo::{DemoMarket, parse_pairs};

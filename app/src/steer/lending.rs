@@ -20,7 +20,7 @@ pub struct Lending {
     /// The stock
     symbol: String,
     /// New yearly fee, as a part of the short value, as in 5%
-    #[arg(long, value_name = "RATE", value_parser = bot_runner::account::borrow_fee)]
+    #[arg(long, value_name = "RATE", value_parser = demo_flags::account::borrow_fee)]
     fee: Option<u32>,
     /// New number of shares that all accounts together can borrow, or `unlimited`; existing loans stay
     #[arg(long, value_name = "QUANTITY", value_parser = borrowable_of)]

@@ -34,7 +34,7 @@ const WATCH: Purpose = Purpose::Watch(Role::Primary);
 pub struct Deposit {
     /// Funds to add, as in USD=1000 or USDT=1000; the futures wallet is USDT.F
     #[arg(required = true, value_name = "ASSET=AMOUNT", value_delimiter = ',')]
-    #[arg(value_parser = bot_runner::account::funds)]
+    #[arg(value_parser = demo_flags::account::funds)]
     funds: Vec<(AssetName, Amount)>,
     /// Account that gets them
     #[arg(long, value_name = "NAME", default_value = ACCOUNT)]

@@ -21,7 +21,7 @@ const ONLY_IN: &[(&str, &str)] = &[
     ),
     (
         "anyhow",
-        "outcry config xtask bus colo cli-support node inspect bot-runner certify drill workload recordings mirror itch simulation soak backtest doctor manual core-tests marketdata-tests isolation markets live-feed feed-tools",
+        "outcry config xtask bus colo cli-support demo-flags node inspect bot-runner certify drill workload recordings mirror itch simulation soak backtest doctor manual core-tests marketdata-tests isolation markets live-feed feed-tools",
     ),
 ];
 /// The third-party packages that a crate outside of `tests/` may have as dev-dependencies.

@@ -1,14 +1,13 @@
-//! Runs a user's bot for `exec`, `certify`, `backtest` and the drills: its account, its process, its isolation, its
+//! Runs a user's bot for `exec`, `certify`, `backtest` and the drills: its key, its process, its isolation, its
 //! files, its simulated clock, and the list of its problems.
 
-pub mod account;
 pub mod blocked;
 pub mod changed_files;
 pub mod clock_control;
 pub mod folder_view;
-pub mod generated;
 pub mod image;
 pub mod isolation;
+pub mod key;
 mod notice;
 pub mod problems;
 pub mod process;

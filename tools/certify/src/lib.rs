@@ -36,9 +36,10 @@ use std::io::Write;
 use std::sync::atomic::Ordering;
 
 use anyhow::{Context, Result};
+use bot_runner::problems;
 use bot_runner::run_files::{RunFiles, kept_text};
-use bot_runner::{generated, problems};
 use cli_support::Signals;
+use demo_flags::generated;
 
 pub use catalog::scenario_rules;
 pub use expectations::Expectations;

@@ -4,15 +4,15 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use bot_runner::account::AccountFlags;
-use bot_runner::account::KeyKind;
-use bot_runner::generated::PriceFlags;
 use bot_runner::image::ImageFlags;
 use bot_runner::isolation::Isolation;
+use bot_runner::key::KeyKind;
 use clap::{Args, ValueEnum, value_parser};
 use cli_support::open::path_parser;
 use cli_support::report_file::ReportFile;
 use cli_support::text::{command_line, shell_word};
+use demo_flags::account::AccountFlags;
+use demo_flags::generated::PriceFlags;
 use user_input::duration;
 
 use crate::expectations::Expectations;

@@ -15,9 +15,9 @@ use std::cell::OnceCell;
 use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
-use bot_runner::generated::PriceFlags;
 use bus::Readers;
 use config::{Config, Names};
+use demo_flags::generated::PriceFlags;
 use gateway_core::options::Time;
 use live_feed::generated::expand_source;
 use live_feed::generated_venues::GeneratedVenues;

@@ -32,9 +32,9 @@ use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex};
 
 use anyhow::{Context, Result};
-use bot_runner::generated;
 use bot_runner::problems::Problem;
 use bot_runner::run_files::RunFiles;
+use demo_flags::generated;
 
 use crate::judge::Habits;
 use crate::options::Certify;

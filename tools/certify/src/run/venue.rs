@@ -8,10 +8,10 @@ use std::path::Path;
 
 use anyhow::{Context, Result, bail};
 use base64::prelude::{BASE64_STANDARD, Engine};
-use bot_runner::account::AccountFlags;
-use bot_runner::account::KeyKind;
-use bot_runner::generated::hours_around_the_clock;
+use bot_runner::key::KeyKind;
 use bot_runner::process::Environment;
+use demo_flags::account::AccountFlags;
+use demo_flags::generated::hours_around_the_clock;
 use protocol::{Amount, Price, Quantity, SCALE, hex};
 use ring::digest::{SHA256, digest};
 use ring::signature::{Ed25519KeyPair, KeyPair};

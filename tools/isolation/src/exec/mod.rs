@@ -29,9 +29,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow};
-use bot_runner::account::KeyKind;
 use bot_runner::folder_view::EXEC_FOLDER_PREFIX;
 use bot_runner::isolation::{BotAccess, IN_CONTAINER, reject_launcher};
+use bot_runner::key::KeyKind;
 use bot_runner::{blocked, notice, problems};
 use platform::neighbors::{self, Neighbor};
 use platform::{detach, linux, namespaces};

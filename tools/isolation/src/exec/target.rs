@@ -6,8 +6,8 @@ use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, ToSocketAddrs};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use bot_runner::account::{KeyKind, ed25519_variables};
 use bot_runner::isolation::BotAccess;
+use bot_runner::key::{KeyKind, ed25519_variables};
 use bot_runner::problems::{self, Problem};
 use sdk::{Process, Rest};
 use tempfile::TempDir;

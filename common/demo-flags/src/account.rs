@@ -1,10 +1,7 @@
 //! The flags that describe the bot's account. They mean the same in every command that makes an exchange for a bot.
 
-use std::fs;
-use std::path::Path;
-
-use anyhow::{Context, Result, ensure};
-use clap::{Args, ValueEnum};
+use anyhow::{Result, ensure};
+use clap::Args;
 use cli_support::text::decimal;
 use protocol::instrument::AssetName;
 use protocol::text::is_name;
@@ -35,23 +32,6 @@ pub struct AccountFlags {
     #[arg(long, value_name = "RATE", value_parser = borrow_fee, requires = "short_sales")]
     #[arg(help_heading = "Account")]
     pub borrow_fee: Option<u32>,
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub enum KeyKind {
-    Hmac,
-    Ed25519,
-}
-
-/// The variables that make this Ed25519 key the bot's first one.
-pub fn ed25519_variables(key: &str, file: &Path) -> Result<[(&'static str, String); 3]> {
-    let pem =
-        fs::read_to_string(file).with_context(|| format!("cannot read {}", file.display()))?;
-    Ok([
-        ("KEY_A", key.to_owned()),
-        ("SECRET_A", pem),
-        ("SECRET_FILE_A", file.display().to_string()),
-    ])
 }
 
 /// In units of 10^-8.
