@@ -17,7 +17,6 @@ from outcry.testing.extras import Extras
 from outcry.testing.process import Process
 
 
-
 class Server(Running):
     """A private exchange process on a free local port. Stopping it deletes its files.
 
