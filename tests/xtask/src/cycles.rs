@@ -4,13 +4,18 @@
 //! A file depends on the file that defines a name it uses; re-exports and glob imports are followed to that
 //! file. Declaring a module and re-exporting from it are no dependencies. Tests do not count, nor do method
 //! calls, which have no path.
+//!
+//! It also finds cycles in the Python package, where every import counts.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
 
 use crate::files::{File, Finding};
 use crate::imports::Names;
+use crate::imports::python::{self, Import};
 
 const APP_SOURCE: &str = "app/src/";
+const PYTHON_SOURCE: &str = "packages/python/src/";
 
 /// A module by its path from the crate's root.
 type ModulePath<'a> = Vec<&'a str>;
@@ -28,7 +33,41 @@ pub(crate) fn cycles(files: &[File]) -> Vec<Finding> {
             found.extend(findings(&of_top_level_modules(&graph), "modules"));
         }
     }
+    found.extend(findings(&python_graph(files), "files"));
     found
+}
+
+fn python_graph(files: &[File]) -> Graph<'_> {
+    let is_module = |file: &&File| file.is_below(&[PYTHON_SOURCE]) && file.extension() == "py";
+    let modules = Vec::from_iter(files.iter().filter(is_module));
+    let mut graph = Graph::new();
+    for file in &modules {
+        for import in python::imports(&file.text) {
+            if let Some(other) = imported_file(&modules, file, &import) {
+                let name = import.name.unwrap_or(import.module);
+                graph.entry(&file.path).or_default().entry(&other.path).or_insert(name);
+            }
+        }
+    }
+    graph
+}
+
+/// The file that an import in `importer` names. `None` if that belongs to another package.
+fn imported_file<'a>(modules: &[&'a File], importer: &File, import: &Import) -> Option<&'a File> {
+    let dotted = import.module.trim_start_matches('.');
+    let leading_dots = import.module.len() - dotted.len();
+    let base = if leading_dots == 0 {
+        Path::new(PYTHON_SOURCE)
+    } else {
+        Path::new(&importer.path).ancestors().nth(leading_dots)?
+    };
+    let file_of = |module: &Path| {
+        let paths = [module.join("__init__.py"), module.with_extension("py")];
+        modules.iter().copied().find(|file| paths.iter().any(|path| *path == file.path))
+    };
+    let module = base.join(dotted.replace('.', "/"));
+    let submodule = import.name.and_then(|name| file_of(&module.join(name)));
+    submodule.or_else(|| file_of(&module))
 }
 
 /// Merges the files of each top-level module of `app`.
@@ -195,8 +234,12 @@ mod tests {
 
     /// The lines that describe the cycles of a crate with these files.
     fn found(files: &[(&str, &str)]) -> Vec<String> {
+        found_in("new/src/", files)
+    }
+
+    fn found_in(folder: &str, files: &[(&str, &str)]) -> Vec<String> {
         let files: Vec<_> =
-            files.iter().map(|(path, text)| File::new(&format!("new/src/{path}"), text)).collect();
+            files.iter().map(|(path, text)| File::new(&format!("{folder}{path}"), text)).collect();
         let lines = |it: &Finding| it.what.lines().skip(1).map(|it| it.trim().to_owned()).collect();
         cycles(&files).iter().flat_map::<Vec<_>, _>(lines).collect()
     }
@@ -258,5 +301,49 @@ mod tests {
             ("c.rs", "use crate::A;"),
         ];
         assert_eq!(found(&files), [""; 0]);
+    }
+
+    /// Whether there is a cycle if `p/b.py`, which the rest of its package imports, has this text.
+    fn has_python_cycle(text: &str) -> bool {
+        let files = [
+            ("p/__init__.py", "from p.a import A"),
+            ("p/a.py", "from p.b import B"),
+            ("p/b.py", text),
+            ("p/c.py", ""),
+        ];
+        !found_in(PYTHON_SOURCE, &files).is_empty()
+    }
+
+    #[test]
+    fn every_form_of_a_python_import_can_close_a_cycle() {
+        for text in [
+            "from p.a import A",
+            "from p.a import *",
+            "from p import A",
+            "from p import c as d, a",
+            "from p import (  # why\n    c,\n    a,\n)",
+            "from p import c, \\\n    a",
+            "import os, p.a as a",
+            "from . import a",
+            "from .a import A",
+            "from ..p.a import A",
+            "if TYPE_CHECKING:\n    from p.a import A",
+            "def f():\n    print('(', \"\\\"\")\n    import p.a",
+        ] {
+            assert!(has_python_cycle(text), "{text}");
+        }
+    }
+
+    #[test]
+    fn python_comments_strings_and_other_modules_make_no_cycle() {
+        for text in [
+            "# import p.a",
+            "\"\"\"An example:\n\nimport p.a\n\"\"\"",
+            "from p import c",
+            "from . import c as a",
+            "import a",
+        ] {
+            assert!(!has_python_cycle(text), "{text}");
+        }
     }
 }

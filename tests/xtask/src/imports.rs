@@ -1,6 +1,8 @@
 //! Reads the names that a Rust file declares, imports and uses, outside of its tests. It works on tokens, so
 //! it also sees the paths inside macro calls.
 
+pub(crate) mod python;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::source::{test_regions, tokens};
