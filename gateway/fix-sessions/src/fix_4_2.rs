@@ -36,12 +36,16 @@ const TAG_MAX: u32 = 446;
 
 /// Returns an order with its status in FIX 4.2. A rejection lacks the reason, so it cannot be translated later.
 pub(crate) fn order(order: &Order) -> Order {
-    let is_canceled = order.status == OrderStatus::Expired
-        && order.close_reason.is_some_and(|reason| CANCELING_REASONS.contains(&reason));
+    let is_canceled =
+        order.status == OrderStatus::Expired && order.close_reason.is_some_and(is_canceling);
     Order {
         status: if is_canceled { OrderStatus::Canceled } else { order.status },
         ..order.clone()
     }
+}
+
+fn is_canceling(reason: CloseReason) -> bool {
+    CANCELING_REASONS.contains(&reason)
 }
 
 /// Translates the fields of one message.
@@ -123,16 +127,19 @@ fn write_types(exec_type: u8, status: u8, out: &mut Fields<'_>) {
 
 fn ord_status(report: &Message<'_>) -> u8 {
     let code = |tag| report.get(tag).and_then(<[u8]>::first).copied();
-    let is_canceled = || {
-        let text = report.get(tag::TEXT);
-        CANCELING_REASONS.iter().any(|reason| text == Some(reason.as_str().as_bytes()))
-    };
     match code(tag::ORD_STATUS).unwrap_or(NEW) {
-        EXPIRED if is_canceled() => CANCELED,
+        EXPIRED if close_reason(report).is_some_and(is_canceling) => CANCELED,
         // "Replaced" is a status in FIX 4.2, which takes precedence over "new".
         NEW if code(tag::EXEC_TYPE) == Some(exec_type::REPLACED) => exec_type::REPLACED,
         status => status,
     }
+}
+
+/// Decodes why a report's order has closed. A stored report has no other trace of that than Text (58), which holds
+/// the reason's name. Unlike its text for people, that name is part of the stored format and never changes.
+fn close_reason(report: &Message<'_>) -> Option<CloseReason> {
+    let name = str::from_utf8(report.get(tag::TEXT)?).ok()?;
+    CloseReason::parse(name)
 }
 
 /// A session that began in FIX 4.4 may be resent the report of a mass cancel.
@@ -170,4 +177,37 @@ fn replace_in_other(
 
 fn is_above(value: &[u8], highest: u64) -> bool {
     parse_number(value).is_some_and(|number| number > highest)
+}
+
+#[cfg(test)]
+mod tests {
+    use fix::Version;
+
+    use super::*;
+
+    /// The names are spelled out, because stored sessions have them.
+    #[test]
+    fn the_name_of_the_reason_in_a_stored_report_decides_whether_its_order_is_canceled() {
+        let cases = [
+            ("immediate-or-cancel", CANCELED),
+            ("fill-or-kill", CANCELED),
+            ("no liquidity", CANCELED),
+            ("insufficient balance", CANCELED),
+            ("canceled by the exchange", CANCELED),
+            ("its account is below the maintenance margin", CANCELED),
+            ("the borrowed shares are recalled", CANCELED),
+            ("no position is left to reduce", CANCELED),
+            ("its time in force ended", EXPIRED),
+            ("the trading day ended", EXPIRED),
+            ("no reason has this name", EXPIRED),
+        ];
+        for (name, status) in cases {
+            let mut report = Vec::new();
+            fix::write_message(Version::Fix44, &mut report, |fields| {
+                fields.text(tag::MSG_TYPE, msg_type::EXECUTION_REPORT);
+                fields.char(tag::ORD_STATUS, EXPIRED).text(tag::TEXT, name);
+            });
+            assert_eq!(ord_status(&Message::parse(&report)), status, "{name}");
+        }
+    }
 }
