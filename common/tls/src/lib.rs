@@ -15,6 +15,7 @@ mod provider;
 mod stream;
 #[cfg(test)]
 mod tests;
+pub mod trust_files;
 
 pub use acceptor::{Acceptor, Counts, HANDSHAKE_TIMEOUT, Mode, Rejection, Transport};
 pub use certificates::{Certificates, Source};

@@ -3,4 +3,3 @@
 
 pub mod exec;
 pub mod image;
-pub mod trust_files;

@@ -54,7 +54,7 @@ pub(crate) fn open(config: &Config) -> Result<Acceptor> {
     if let Some(folder) = &settings.trust_folder {
         let ca = ca_file(&config.local)
             .context("tls.trust_folder needs the local CA: leave it out, or tls.certificate")?;
-        isolation::trust_files::write(folder, &std::fs::read_to_string(ca)?)
+        tls::trust_files::write(folder, &std::fs::read_to_string(ca)?)
             .with_context(|| format!("tls.trust_folder: cannot write to {}", folder.display()))?;
     }
     let (hang_ups, handler) = UnixStream::pair()?;

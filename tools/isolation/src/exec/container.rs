@@ -10,10 +10,10 @@ use std::process::Command;
 
 use anyhow::{Context, Result, bail, ensure};
 use bot_runner::image::MOUNTED_PROGRAM;
+use tls::trust_files;
 
 use super::hosts::DNS_ADDRESS;
 use super::{daemons, files};
-use crate::trust_files;
 
 const RESOLVER_FILE: &str = "/etc/resolv.conf";
 /// The C library uses only the first ones.

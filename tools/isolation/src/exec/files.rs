@@ -9,10 +9,10 @@ use std::{env, fs};
 
 use anyhow::{Context, Result};
 use platform::linux::mount_over;
+use tls::trust_files::{self, CA, JAVA_CA};
 
 use super::hosts::{DNS_ADDRESS, Hosts};
 use super::target::Target;
-use crate::trust_files::{self, CA, JAVA_CA};
 
 /// The distributions' files of trusted CAs. libcurl and GnuTLS read only those.
 const SYSTEM_BUNDLES: [&str; 4] = [

@@ -36,6 +36,7 @@ use bot_runner::{blocked, notice, problems};
 use platform::neighbors::{self, Neighbor};
 use platform::{detach, linux, namespaces};
 use rustix::process::{Pid, Signal, kill_process};
+use tls::trust_files;
 use tokio::net::unix::pipe;
 
 pub(crate) use self::container::share_files_of_run;
@@ -45,7 +46,6 @@ use self::refusals::Refusals;
 use self::relay::Relay;
 pub(crate) use self::target::exported_addresses;
 pub use self::target::{Target, Variables};
-use crate::trust_files;
 
 /// The exit codes of a command that was not started, as `env` has them.
 pub const NOT_ISOLATED: u8 = 125;

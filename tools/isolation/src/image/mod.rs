@@ -20,13 +20,13 @@ use anyhow::{Context, Result, ensure};
 use bot_runner::image::{ImageFlags, MOUNTED_PROGRAM};
 use bot_runner::notice;
 use cli_support::text::{command_line, shell_word};
+use tls::trust_files::write_readable;
 
 use self::arguments::Arguments;
 use self::engine::{Engine, Image};
 use self::program::Mount;
 use self::results::Results;
 use self::run_container::host::Containers;
-use crate::trust_files::write_readable;
 
 const CURRENT_FOLDER: &str = "/outcry/current";
 

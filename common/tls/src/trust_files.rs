@@ -5,12 +5,12 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 use std::{env, fs, io};
 
-use anyhow::Result;
-use tls::pem::PemFile;
+use crate::java;
+use crate::pem::PemFile;
 
-pub(crate) const CA: &str = "ca.pem";
-pub(crate) const JAVA_CA: &str = "ca.jks";
-pub(crate) const CA_VARIABLES: [&str; 4] =
+pub const CA: &str = "ca.pem";
+pub const JAVA_CA: &str = "ca.jks";
+pub const CA_VARIABLES: [&str; 4] =
     ["SSL_CERT_FILE", "REQUESTS_CA_BUNDLE", "CURL_CA_BUNDLE", "NODE_EXTRA_CA_CERTS"];
 /// Every Java program reads options from this variable.
 const JAVA_VARIABLE: &str = "JAVA_TOOL_OPTIONS";
@@ -38,16 +38,17 @@ def contents() -> str:
 );
 
 /// Writes the files for these certificates. They hold no secret, and a client may be of another user.
-pub fn write(folder: &Path, pem: &str) -> Result<()> {
+pub fn write(folder: &Path, pem: &str) -> io::Result<()> {
     let write = |name: &str, content: &[u8]| write_readable(&folder.join(name), content);
     fs::create_dir_all(folder)?;
     write(CA, pem.as_bytes())?;
-    write(JAVA_CA, &tls::java::trust_store(&PemFile::read(&folder.join(CA))?.certificates()?))?;
-    Ok(write(CERTIFI.0, CERTIFI.1.as_bytes())?)
+    let certificates = PemFile::read(&folder.join(CA)).and_then(|file| file.certificates());
+    write(JAVA_CA, &java::trust_store(&certificates.map_err(io::Error::other)?))?;
+    write(CERTIFI.0, CERTIFI.1.as_bytes())
 }
 
 /// The variables that name the files.
-pub(crate) fn variables(folder: &Path) -> Vec<(&'static str, OsString)> {
+pub fn variables(folder: &Path) -> Vec<(&'static str, OsString)> {
     let mut variables = Vec::from(CA_VARIABLES.map(|name| (name, folder.join(CA).into())));
     // Of two options with one name, the last counts.
     let mut java_options = env::var_os(JAVA_VARIABLE).unwrap_or_default();
@@ -58,7 +59,7 @@ pub(crate) fn variables(folder: &Path) -> Vec<(&'static str, OsString)> {
 }
 
 /// The variable with which Python finds the folder's `certifi` first.
-pub(crate) fn python_variable(folder: &Path) -> (&'static str, OsString) {
+pub fn python_variable(folder: &Path) -> (&'static str, OsString) {
     let mut path = OsString::from(folder);
     if let Some(others) = env::var_os(PYTHON_VARIABLE).filter(|others| !others.is_empty()) {
         path.extend([":".as_ref(), others.as_os_str()]);
@@ -67,7 +68,7 @@ pub(crate) fn python_variable(folder: &Path) -> (&'static str, OsString) {
 }
 
 /// Writes a file that every user may read, whatever the umask is.
-pub(crate) fn write_readable(path: &Path, content: &[u8]) -> io::Result<()> {
+pub fn write_readable(path: &Path, content: &[u8]) -> io::Result<()> {
     fs::write(path, content)?;
     fs::set_permissions(path, fs::Permissions::from_mode(0o644))
 }
