@@ -51,8 +51,8 @@ pub fn backtest(options: &Backtest, signals: &Signals, out: &mut dyn Write) -> R
             compare::write_result(outcome, folder, run)
         });
     }
-    for path in markets.market.iter().filter(|path| backtest::sample::is_sample(path)) {
-        notice(&format!("{} is {}", path.display(), backtest::sample::NOTE));
+    for path in markets.market.iter().filter(|path| recordings::sample::is_sample(path)) {
+        notice(&format!("{} is {}", path.display(), recordings::sample::NOTE));
     }
     if comparison.is_wanted() {
         return compare::compare(options, &signals.stop, out);

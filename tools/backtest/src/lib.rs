@@ -15,7 +15,6 @@ mod report;
 pub mod requests;
 mod revaluation;
 pub mod review;
-pub mod sample;
 pub mod skip_idle;
 #[cfg(test)]
 mod tests;

@@ -41,6 +41,7 @@ pub mod messages;
 mod part;
 mod path;
 mod recording;
+pub mod sample;
 mod session_fit;
 mod sessions;
 mod symbol;

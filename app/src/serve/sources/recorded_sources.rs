@@ -223,7 +223,7 @@ fn mark_samples(
     listings: &[Listing],
     status: &MirrorStatus,
 ) {
-    for path in markets.market.iter().filter(|path| backtest::sample::is_sample(path)) {
+    for path in markets.market.iter().filter(|path| recordings::sample::is_sample(path)) {
         // That fails if the options select only symbols of other files.
         let Ok(sample) = Recording::open(std::slice::from_ref(path), options) else { continue };
         for (index, listing) in listings.iter().enumerate() {

@@ -113,8 +113,8 @@ fn settings(outcome: &Outcome) -> String {
 
 pub(crate) fn recordings_text(all: &[String]) -> String {
     let mut named = Vec::from_iter(all.iter().take(RECORDINGS_MAX).cloned());
-    for path in named.iter_mut().filter(|path| crate::sample::is_sample(path.as_ref())) {
-        *path = format!("{path}, {}", crate::sample::NOTE);
+    for path in named.iter_mut().filter(|path| recordings::sample::is_sample(path.as_ref())) {
+        *path = format!("{path}, {}", recordings::sample::NOTE);
     }
     let more = all.len() - named.len();
     named.extend((more > 0).then(|| format!("and {more} more")));
