@@ -141,6 +141,9 @@ pub struct Serve {
     /// Add the fault rules of a scenario of `outcry certify`, such as timeout-placed
     #[arg(long, value_name = "NAME")]
     pub scenario: Option<String>,
+    /// The rules of that scenario. The caller looks them up, because the exchange does not know `certify`.
+    #[arg(skip)]
+    pub scenario_rules: Vec<(String, gateway_faults::Rule)>,
     /// Delay orders and cancels, as in 30ms; with --market, in market time
     #[arg(long, value_name = "TIME", value_parser = gateway_faults::parse_latency)]
     pub latency: Option<Duration>,

@@ -29,7 +29,7 @@ pub mod report;
 mod report_check;
 pub mod report_query;
 mod running_exchange;
-mod scenario_rules;
+pub mod scenario_rules;
 pub mod serve;
 pub mod signals;
 pub mod snapshot_state;

@@ -22,7 +22,7 @@ use outcry::signals::{self, signals};
 use outcry::which_exchange::Purpose;
 use outcry::{
     admin, backtest, bench, bundle, commands, copies, doctor, load, logging, markets, repair,
-    replay, report, report_query, serve, steer, top,
+    replay, report, report_query, scenario_rules, serve, steer, top,
 };
 use recordings::captures::{bitstamp, cme_mbo, lobster};
 use tracing::warn;
@@ -152,6 +152,7 @@ fn run(command: Command) -> Result<u8> {
         }
         Command::Market(market) => markets::market(market, out)?,
         Command::Serve { serve: mut args, markets } => {
+            scenario_rules::apply_flag(&mut args)?;
             serve::start::stocks::apply_flag(&mut args)?;
             serve::serve(&args, &markets, &signals::of_server(args.with_parent)?)?
         }
@@ -163,6 +164,7 @@ fn run(command: Command) -> Result<u8> {
                 args.serve.pin.core.is_none() && !args.serve.pin.low_latency,
                 "a gateway has no engine: give --pin or --low-latency to `outcry run node`"
             );
+            scenario_rules::apply_flag(&mut args.serve)?;
             serve::start::stocks::apply_flag(&mut args.serve)?;
             serve::run_gateway(&args, &signals::of_server(args.serve.with_parent)?)?
         }

@@ -76,7 +76,7 @@ fn path_of(name: &str) -> String {
 }
 
 fn scenario_rules(scenario: &str) -> Result<Vec<(String, Value)>> {
-    let rules = crate::scenario_rules::of(scenario)?.fault_rules;
+    let rules = crate::scenario_rules::of(scenario)?;
     Ok(rules.into_iter().map(|(name, rule)| (name, Value::Object(rule.definition))).collect())
 }
 

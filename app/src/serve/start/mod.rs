@@ -100,10 +100,9 @@ impl<'a> Startup<'a> {
         if args.demo {
             certificate::apply_demo_defaults(&mut config);
         }
-        if let Some(name) = &args.scenario {
-            let rules = crate::scenario_rules::of(name)?.fault_rules;
-            config.fault_rules.retain(|own| rules.iter().all(|it| it.0 != own.0));
-            config.fault_rules.extend(rules);
+        for (name, rule) in &args.scenario_rules {
+            config.fault_rules.retain(|(configured, _)| configured != name);
+            config.fault_rules.push((name.clone(), rule.clone()));
         }
         let has_latency = args.latency.is_some_and(|it| !it.is_zero());
         if (args.demo || args.scenario.is_some() || has_latency)
