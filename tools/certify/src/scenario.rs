@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use protocol::{Quantity, SCALE};
-use serde::de::{Error, IgnoredAny};
+use serde::de::Error;
 use serde::{Deserialize, Deserializer};
 use user_input::duration;
 
@@ -65,9 +65,6 @@ pub(crate) struct Scenario {
     /// Only rejections with one of these codes can pass `storm`.
     #[serde(default, rename = "error", deserialize_with = "one_or_more")]
     pub(crate) errors: Vec<i64>,
-    /// Older files have this key. Every waiting bot gets the market steps of `calm`.
-    #[serde(default, rename = "provoke")]
-    pub(crate) _provoke: IgnoredAny,
     /// The bot's account starts without the symbol's base asset.
     #[serde(default)]
     pub(crate) without_base: bool,
