@@ -7,7 +7,7 @@
 # The exchange prints the address of its web UI. Open it at 127.0.0.1:8080.
 services:
   exchange:
-    image: outcry:0.12.0
+    image: outcry:0.13.0
     pull_policy: never
     command: serve --demo --config /etc/outcry.toml
     configs: [{ source: exchange, target: /etc/outcry.toml }]

@@ -8,7 +8,7 @@
 #
 # The nodes listen on ports 8081 to 8083. The token is for `outcry cluster status` and the web UI.
 x-node: &node
-  image: outcry:0.12.0
+  image: outcry:0.13.0
   pull_policy: never
   command: serve --config /etc/outcry.toml
   network_mode: host

@@ -5,7 +5,7 @@
 # For an exchange of your own: `command: serve --config /data/outcry.toml`, with that file in the volume.
 services:
   exchange:
-    image: outcry:0.12.0
+    image: outcry:0.13.0
     pull_policy: never
     environment:
       OUTCRY_SERVER_LISTEN: 0.0.0.0:8080
