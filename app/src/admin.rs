@@ -7,17 +7,18 @@ use std::io::Write;
 use anyhow::{Result, bail};
 use cli_support::text::shell_word;
 use config::Names;
+use exchange::addresses::data_flag;
+use exchange::arguments::Settings;
+use exchange::settings::load_with_names;
+use exchange::start::start_flags::words_of;
 use node::NodeFile;
 use sdk::cluster;
 use serde_json::{Value, json};
 
-use crate::arguments::Settings;
-use crate::commands::load_with_names;
 use crate::contact::{AdminClient, Rejected};
 use crate::discovery::{self, Exchange};
-use crate::serve::start::start_flags::words_of;
 use crate::standby::{list, promotion_text};
-use crate::which_exchange::{Purpose, Role, data_flag};
+use crate::which_exchange::{Purpose, Role};
 
 const CHANGE: Purpose = Purpose::Change(Role::Cluster);
 

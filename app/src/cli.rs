@@ -4,17 +4,19 @@ use std::path::PathBuf;
 
 use bot_runner::folder_view::ViewFolders;
 use clap::{CommandFactory, Parser, Subcommand};
+use exchange::arguments::Serve;
+use exchange::market_flags::Markets;
 use inspect::point_in_time::PointInTime;
 
 use cli_support::open::path_parser;
 
 use crate::arguments::{
     Bench, Capture, Cluster, Config, Doctor, Drill, Exec, Instruments, Load, Run, RunContainer,
-    Serve, Simulate, Top,
+    Simulate, Top,
 };
 use crate::backtest::Backtest;
 use crate::data_folder::{DataFolder, DataFolderAnd};
-use crate::markets::{Market, Markets};
+use crate::markets::Market;
 use crate::running_exchange::RunningExchange;
 use crate::{help, steer, tips};
 

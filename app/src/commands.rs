@@ -1,35 +1,26 @@
 //! The subcommands that need a configuration: what `main` does for each.
 
 use std::io::{Write, stderr, stdout};
-use std::path::Path;
-use std::thread::available_parallelism;
 
 use anyhow::{Context, Result, bail, ensure};
 use certify::Certify;
 use cli_support::Signals;
 use cli_support::escaped::escaped;
 use config::import::{import, write_tables};
-use config::local::ClusterSettings;
-use config::{Account, Changes, Config, Deletions, Fused, KeyText, Local, Plan, plan};
+use config::{Changes, Config, plan};
 use demo_flags::generated::is_generated;
-use engine::Engine;
+use exchange::arguments::Settings;
+use exchange::next_start::plan_next_start;
+use exchange::settings::{flags_of, load, node_options, threads};
 use gateway_core::exchange_info;
 use marketdata::names::Pair;
-use markets::demo::{DemoMarket, QUIET_SYMBOL};
-use markets::demo_stocks::DemoStocks;
-use markets::price_models;
 use node::offline::Folder;
-use node::seal::{Sealer, link_key, random_bytes};
-use node::venue::VenueState;
-use node::{ClusterConfig, NodeFile, NodeOptions, Threads};
+use node::seal::{Sealer, link_key};
 use random_market::Shape;
 use replication::{Clock, SystemClock};
 use simulation::{Lockstep, Planner, ResponseWriter, Simulation, Summary, run};
 
 use crate::arguments;
-
-/// With fewer allowed cores than this all stages share one thread.
-const CORES_TO_SPLIT: usize = 4;
 
 /// `simulate`.
 pub fn simulate(args: &arguments::Simulate, signals: &Signals) -> Result<Summary> {
@@ -79,7 +70,7 @@ pub(crate) fn planner(config: &Config) -> Planner {
 
 /// `cluster begin`.
 #[allow(clippy::print_stderr, reason = "the command's output, not a log line")]
-pub fn begin_cluster(settings: &arguments::Settings) -> Result<()> {
+pub fn begin_cluster(settings: &Settings) -> Result<()> {
     let config = load(settings)?;
     let options = node_options(&config.local)?;
     let cluster = options
@@ -119,7 +110,7 @@ pub fn config(command: &arguments::Config, out: &mut dyn Write) -> Result<()> {
 }
 
 /// What the next start would change, and what it would leave different from the file.
-fn plan_text(settings: &arguments::Settings) -> Result<String> {
+fn plan_text(settings: &Settings) -> Result<String> {
     // The plan of no file has no changes, which would read as if the user's file had none.
     ensure!(
         settings.config.is_some(),
@@ -129,61 +120,6 @@ fn plan_text(settings: &arguments::Settings) -> Result<String> {
         (proposed, None) => proposed.to_string(),
         (proposed, Some(kept)) => proposed.text_with_differences(&kept),
     })
-}
-
-/// Returns the changes of the next start, and those that it leaves out because of the admin API.
-pub(crate) fn plan_next_start(config: &Config) -> Result<(Plan, Option<Plan>)> {
-    let data = &config.local.data_directory;
-    let mut engine = engine_of(data)?;
-    let state = VenueState::of(&engine);
-    let sealer = match Sealer::open(data)? {
-        Some(sealer) => sealer,
-        None => Sealer::in_memory(random_bytes()?),
-    };
-    let now = node_link::now();
-    let mut changes = Changes::new(config, &state, &sealer, now);
-    let mut changed = changes.of(config)?;
-    let mut demo = demo_beside(config, &state)?;
-    if let Some(demo) = &mut demo {
-        demo.venue = changes.returning_from(std::mem::take(&mut demo.venue));
-        *demo = changes.of(demo)?;
-    }
-    let deletions = Deletions::find(config, &mut changes, KeyText::Whole)?;
-    if deletions.may_destroy_orders() {
-        deletions.check_open_orders(&engine)?;
-    }
-    deletions.apply(&mut changed.venue, demo.as_mut().map(|demo| &mut demo.venue), &state);
-    let mut proposed = plan::unchecked(&changed, &state, &sealer)?;
-    drop(changed);
-    if let Some(demo) = &demo {
-        proposed.steps.extend(plan::unchecked(demo, &state, &sealer)?.steps);
-    }
-    proposed.dry_run(&mut engine)?;
-    proposed.steps.extend(price_models::steps(&config.venue, &deletions, &state, now));
-    proposed.steps.extend(deletions.steps(&state, |_| true));
-    if changes.kept() == 0 {
-        return Ok((proposed, None));
-    }
-    let kept = plan::unchecked(config, &VenueState::of(&engine), &sealer)?;
-    Ok((proposed, Some(kept)))
-}
-
-/// The demo's configuration, if `serve --demo` has added its accounts to the configured ones. A demo cluster has them
-/// in its file.
-fn demo_beside(config: &Config, state: &VenueState) -> Result<Option<Config>> {
-    let demo = DemoMarket::default().configuration()?;
-    let exists = |account: &Account| state.accounts.contains_key(&account.name);
-    let is_configured =
-        |account: &Account| config.venue.accounts.iter().any(|own| own.name == account.name);
-    let accounts = &demo.venue.accounts;
-    if !accounts.iter().all(exists) || accounts.iter().all(is_configured) {
-        return Ok(None);
-    }
-    if state.instruments.keys().any(|symbol| symbol.as_str() == QUIET_SYMBOL) {
-        return Ok(Some(demo));
-    }
-    let stocks = Some(DemoStocks::shipped(&[])?.around_the_clock(0));
-    DemoMarket { stocks, ..DemoMarket::default() }.configuration().map(Some)
 }
 
 /// `instruments import`. Returns false if a symbol was rejected.
@@ -206,113 +142,6 @@ pub fn instruments(command: &arguments::Instruments, out: &mut dyn Write) -> Res
     Ok(imported.is_complete())
 }
 
-/// The state of a data folder; a new one when there is none yet.
-fn engine_of(data: &Path) -> Result<Engine> {
-    match NodeFile::exists(data) {
-        true => Folder::open(data)?.latest(),
-        false => Ok(Engine::new()),
-    }
-}
-
-pub(crate) fn load(settings: &arguments::Settings) -> Result<Config> {
-    load_with_names(settings, config::Names::OfFile)
-}
-
-pub(crate) fn load_with_names(
-    settings: &arguments::Settings,
-    names: config::Names,
-) -> Result<Config> {
-    let flags = flags_of(settings)?;
-    let config =
-        config::load_with_names(settings.config.as_deref(), config::environment(), &flags, names)?;
-    crate::logging::set_format(config.local.log_format);
-    Ok(config)
-}
-
-/// The keys and values of `--set` and `--data`.
-fn flags_of(settings: &arguments::Settings) -> Result<Vec<(String, String)>> {
-    let mut flags = Vec::new();
-    for set in &settings.set {
-        let (key, value) =
-            set.split_once('=').with_context(|| format!("--set {set}: expected KEY=VALUE"))?;
-        anyhow::ensure!(
-            !key.trim().starts_with("fees."),
-            "--set {set}: fees are not a local setting: use --fee, or a file with --config"
-        );
-        flags.push((key.trim().to_owned(), value.trim().to_owned()));
-    }
-    if let Some(data) = &settings.data {
-        flags.push(("data.directory".to_owned(), data.display().to_string()));
-    }
-    Ok(flags)
-}
-
-pub(crate) fn node_options(local: &Local) -> Result<NodeOptions> {
-    Ok(NodeOptions {
-        data: local.data_directory.clone(),
-        durability: local.durability,
-        async_interval: local.async_interval,
-        segment_bytes: local.segment_bytes,
-        frame_bytes_max: usize::try_from(local.frame_bytes_max)?,
-        uncommitted_bytes_max: local.uncommitted_bytes_max,
-        snapshots_kept: local.snapshots_kept as usize,
-        retention_bytes_max: local.retention_bytes_max,
-        reader_behind_bytes_max: local.reader_behind_bytes_max,
-        archive: local.archive,
-        cluster: u128::from_le_bytes(random_bytes()?),
-        cluster_config: cluster_config(local)?,
-        storage: store::Disk::shared(),
-        shared_memory: local.runtime_directory.clone().unwrap_or_else(platform::shared_memory),
-        regenerates_events: false,
-        is_simulated: false,
-    })
-}
-
-/// This node's cluster configuration. `None` for a single node.
-fn cluster_config(local: &Local) -> Result<Option<ClusterConfig>> {
-    let ClusterSettings { node, nodes, election_timeout, encryption } = &local.cluster;
-    if *node == 0 && nodes.is_empty() {
-        return Ok(None);
-    }
-    ensure!(
-        (1..=nodes.len()).contains(&usize::from(*node)),
-        "cluster.node is {node}, and cluster.nodes has {} entries: it is this node's position there, \
-         from 1",
-        nodes.len()
-    );
-    let (nodes, ring_bytes) = (nodes.clone(), usize::try_from(local.ring_bytes)?);
-    let (election_timeout, encryption) = (*election_timeout, *encryption);
-    Ok(Some(ClusterConfig { node: *node, nodes, election_timeout, encryption, ring_bytes }))
-}
-
-pub(crate) fn threads(local: &Local) -> Threads {
-    Threads {
-        is_fused: is_fused(local),
-        waiting: local.waiting,
-        cores: if local.chooses_core { chosen_core(local) } else { local.cores.clone() },
-        strict_pinning: local.strict_pinning,
-        on_published: None,
-        on_snapshot: None,
-        times: None,
-    }
-}
-
-pub(crate) fn is_fused(local: &Local) -> bool {
-    match local.fused {
-        Fused::Auto => available_parallelism().map_or(1, usize::from) < CORES_TO_SPLIT,
-        Fused::Always => true,
-        Fused::Never => false,
-    }
-}
-
-/// The last allowed core, because the system prefers the first for its own work. Each node of a cluster takes another
-/// one, in case they share a machine.
-pub(crate) fn chosen_core(local: &Local) -> Vec<usize> {
-    let skipped = usize::from(local.cluster.node.saturating_sub(1));
-    let allowed = platform::cores::allowed();
-    Vec::from_iter(allowed.into_iter().rev().cycle().nth(skipped))
-}
-
 /// Lets the exchange of `certify` have the symbol that the bot trades. A recording brings its own.
 pub fn add_traded_symbol(options: &mut Certify) {
     if options.stocks {
@@ -333,6 +162,8 @@ pub fn add_traded_symbol(options: &mut Certify) {
 
 #[cfg(test)]
 mod tests {
+    use std::path::Path;
+
     use super::*;
     use clap::Parser;
     use protocol::command::SetFees;
@@ -370,16 +201,14 @@ mod tests {
     #[test]
     fn a_plan_needs_a_file() {
         let folder = tempfile::tempdir().unwrap();
-        let settings =
-            arguments::Settings { config: None, data: Some(folder.path().into()), set: vec![] };
+        let settings = Settings { config: None, data: Some(folder.path().into()), set: vec![] };
         assert!(plan_text(&settings).unwrap_err().to_string().contains("--config FILE"));
     }
 
     #[test]
     fn a_start_whose_command_the_engine_rejects_fails_and_names_it() {
         let folder = tempfile::tempdir().unwrap();
-        let settings =
-            arguments::Settings { config: None, data: Some(folder.path().into()), set: vec![] };
+        let settings = Settings { config: None, data: Some(folder.path().into()), set: vec![] };
         let options = node_options(&load(&settings).unwrap().local).unwrap();
         let simulation = |name: &'static str| Simulation {
             seed: 1,

@@ -1,6 +1,5 @@
 //! The addresses and the token of a running exchange, and a client of its admin API.
 
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, ToSocketAddrs, UdpSocket};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -8,13 +7,14 @@ use anyhow::{Context, Result, anyhow, bail, ensure};
 use cli_support::open::Variables;
 use config::local::Local;
 use config::{Config, Names, Source};
+use exchange::addresses::{base_of, data_flag, reachable};
+use exchange::arguments::Settings;
+use exchange::settings::load_with_names;
 use sdk::{Rest, cluster};
 use serde_json::Value;
 
-use crate::arguments::Settings;
-use crate::commands::load_with_names;
 use crate::discovery::{self, Exchange};
-use crate::which_exchange::{Purpose, choose, data_flag, running_advice};
+use crate::which_exchange::{Purpose, choose, running_advice};
 
 /// Longer than any admin route waits before it responds.
 const TIMEOUT: Duration = Duration::from_secs(15);
@@ -294,14 +294,6 @@ fn with_address(exchange: Exchange, base: &str) -> Option<(Exchange, Variables)>
     is_there.then_some((exchange, variables))
 }
 
-/// Each node with the suffix of its variables. The first one comes without a suffix, and if there are several, all follow
-/// with their numbers.
-pub(crate) fn with_suffixes<T>(nodes: &[T]) -> impl Iterator<Item = (&T, String)> {
-    let numbered = nodes.iter().zip(1..).filter(|_| nodes.len() > 1);
-    let numbered = numbered.map(|(node, number)| (node, format!("_{number}")));
-    nodes.first().map(|first| (first, String::new())).into_iter().chain(numbered)
-}
-
 /// The addresses of an exchange's nodes, by number.
 pub(crate) fn node_bases(variables: &Variables) -> Vec<String> {
     let mut bases: Vec<&str> =
@@ -320,30 +312,4 @@ pub(crate) fn first_alive(bases: &[String]) -> Option<&String> {
 fn is_alive(base: &str) -> bool {
     let response = Rest::new(base).with_timeout(PROBE_TIMEOUT).get("/healthz");
     response.map_or_else(|error| tls::client::is_tls_error(&error), |_| true)
-}
-
-/// The URL of a node's `HOST:PORT`. If the configuration has TLS, the token reaches other machines only through
-/// that, and the configured certificate or local CA is trusted. This machine needs no matching name.
-pub(crate) fn base_of(address: &str, local: &Local) -> String {
-    let is_here = |it: SocketAddr| UdpSocket::bind((it.ip(), 0)).is_ok();
-    if local.tls.mode == tls::Mode::Off
-        || address.to_socket_addrs().is_ok_and(|mut it| it.all(is_here))
-    {
-        return format!("http://{address}");
-    }
-    let own = local.tls.certificate.clone().unwrap_or_else(|| tls::ca_file(&local.data_directory));
-    if std::fs::File::open(&own).is_ok() {
-        tls::client::trust(&own);
-    }
-    format!("https://{address}")
-}
-
-/// The address at which this machine reaches a server that listens there.
-pub(crate) fn reachable(listen: SocketAddr) -> SocketAddr {
-    let ip = match listen.ip() {
-        IpAddr::V4(ip) if ip.is_unspecified() => Ipv4Addr::LOCALHOST.into(),
-        IpAddr::V6(ip) if ip.is_unspecified() => Ipv6Addr::LOCALHOST.into(),
-        ip => ip,
-    };
-    SocketAddr::new(ip, listen.port())
 }

@@ -11,10 +11,10 @@ use std::time::SystemTime;
 
 use anyhow::{Context, Result, anyhow};
 use cli_support::open::Variables;
+use exchange::addresses::{DEMO_ENV, EXCHANGE_ENV};
+use exchange::start_record::StartRecord;
 use node::NodeFile;
 use store::{Disk, Lock, leftovers};
-
-use crate::start_record::StartRecord;
 
 /// The temporary demo of `exec` has its shared memory in a folder with this prefix. Those of `certify` and `backtest`
 /// have other prefixes, so that no command changes their results by accident.
@@ -22,9 +22,6 @@ pub(crate) const EXEC_MEMORY_PREFIX: &str = "outcry-exec-";
 /// Where `serve` keeps its data by default. A recorded market takes the next free one of `-2`, `-3` and so on.
 pub(crate) const DEFAULT_FOLDER: &str = "./outcry-data";
 pub(crate) const DEFAULT_CLUSTER_FOLDER: &str = "./outcry-cluster";
-/// The files with the addresses and secrets of a demo, and of any other exchange.
-pub(crate) const DEMO_ENV: &str = "demo.env";
-pub(crate) const EXCHANGE_ENV: &str = "exchange.env";
 /// Files that a start or a running exchange writes.
 const WRITTEN: [&str; 4] = ["node", DEMO_ENV, EXCHANGE_ENV, "log/durable"];
 

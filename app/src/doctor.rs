@@ -3,10 +3,10 @@
 use std::io::Write;
 
 use anyhow::Result;
+use exchange::settings::load;
 use tracing::warn;
 
 use crate::arguments;
-use crate::commands::load;
 
 /// Returns `false` if something costs latency or safety here.
 pub fn doctor(args: &arguments::Doctor, out: &mut dyn Write) -> Result<bool> {

@@ -9,12 +9,13 @@ use std::time::Duration;
 use anyhow::{Context, Result, anyhow, ensure};
 use bot_runner::notice;
 use cli_support::text::shell_word;
+use exchange::addresses::reachable;
+use exchange::arguments::Settings;
+use exchange::settings::load;
 use isolation::exec::{Bot, NOT_ISOLATED, Target, Variables};
 use sdk::{Process, this_program};
 
-use crate::arguments::{Exec, Settings};
-use crate::commands::load;
-use crate::contact::reachable;
+use crate::arguments::Exec;
 use crate::discovery::{EXEC_MEMORY_PREFIX, Exchange};
 use crate::which_exchange::{EXEC_VARIABLE, Purpose, Role, choose};
 

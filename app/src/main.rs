@@ -8,6 +8,7 @@ use anyhow::Result;
 use clap::CommandFactory;
 use cli_support::escaped::{EscapingWriter, escaped};
 use cli_support::progress_line;
+use exchange::{logging, report};
 use inspect::explain::{self, ExplainOptions};
 use inspect::state::StateFilter;
 use inspect::{diff, state, verify};
@@ -21,8 +22,8 @@ use outcry::repair_clock::repair_clock;
 use outcry::signals::{self, signals};
 use outcry::which_exchange::Purpose;
 use outcry::{
-    admin, backtest, bench, bundle, commands, copies, doctor, load, logging, markets, repair,
-    replay, report, report_query, scenario_rules, serve, steer, top,
+    admin, backtest, bench, bundle, commands, copies, doctor, load, markets, repair, replay,
+    report_query, scenario_rules, steer, top,
 };
 use recordings::captures::{bitstamp, cme_mbo, lobster};
 use tracing::warn;
@@ -153,11 +154,11 @@ fn run(command: Command) -> Result<u8> {
         Command::Market(market) => markets::market(market, out)?,
         Command::Serve { serve: mut args, markets } => {
             scenario_rules::apply_flag(&mut args)?;
-            serve::start::stocks::apply_flag(&mut args)?;
-            serve::serve(&args, &markets, &signals::of_server(args.with_parent)?)?
+            exchange::start::stocks::apply_flag(&mut args)?;
+            exchange::serve(&args, &markets, &signals::of_server(args.with_parent)?)?
         }
         Command::Run(Run::Node(args)) => {
-            serve::run_node(&args, &signals::of_server(args.with_parent)?)?
+            exchange::run_node(&args, &signals::of_server(args.with_parent)?)?
         }
         Command::Run(Run::Gateway(mut args)) => {
             anyhow::ensure!(
@@ -165,8 +166,8 @@ fn run(command: Command) -> Result<u8> {
                 "a gateway has no engine: give --pin or --low-latency to `outcry run node`"
             );
             scenario_rules::apply_flag(&mut args.serve)?;
-            serve::start::stocks::apply_flag(&mut args.serve)?;
-            serve::run_gateway(&args, &signals::of_server(args.serve.with_parent)?)?
+            exchange::start::stocks::apply_flag(&mut args.serve)?;
+            exchange::run_gateway(&args, &signals::of_server(args.serve.with_parent)?)?
         }
         Command::Run(Run::Report(args)) => _ = report::run(&args, &signals()?)?,
         Command::Cluster(cluster) => run_cluster(&cluster, out)?,

@@ -5,14 +5,13 @@ use std::io::Write;
 use std::path::Path;
 
 use anyhow::{Result, ensure};
+use exchange::arguments::Settings;
+use exchange::settings::{load, node_options};
 use node::offline::Folder;
 use node::{Node, is_event_log_damage};
 use replication::SystemClock;
 use store::leftovers::{self, Leftover};
 use store::segment::LogKind;
-
-use crate::arguments::Settings;
-use crate::commands::{load, node_options};
 
 /// Regenerates a damaged event log from the commands. A damaged command log is an error.
 pub fn repair(data: &Path, out: &mut dyn Write) -> Result<()> {

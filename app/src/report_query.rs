@@ -10,6 +10,7 @@ use cli_support::Signals;
 use cli_support::escaped::EscapingWriter;
 use cli_support::open::path_parser;
 use cli_support::progress::Progress;
+use exchange::addresses::data_flag;
 use history::read::export::{Format, of_day};
 use history::read::output::OutputFormat;
 use history::tables::{TABLES, Table, table};
@@ -22,7 +23,7 @@ use tracing::warn;
 use crate::data_folder;
 use crate::discovery::DEFAULT_FOLDER;
 use crate::report_check::{check_belongs, warn_if_behind};
-use crate::which_exchange::{Purpose, data_flag};
+use crate::which_exchange::Purpose;
 
 #[derive(Debug, Args)]
 #[command(arg_required_else_help = true, args_conflicts_with_subcommands = true)]

@@ -1,9 +1,9 @@
 //! The facts about the running exchange with which suggested commands work when they are pasted.
 
+use exchange::arguments::Settings;
 use markets::demo_account::ACCOUNT;
 use sdk::{Rest, encoded};
 
-use crate::arguments::Settings;
 use crate::contact::AdminClient;
 use crate::which_exchange::{Purpose, Role};
 

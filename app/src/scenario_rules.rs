@@ -1,9 +1,8 @@
 //! The fault rules of certify's scenarios, for `serve --scenario` and `outcry fault`.
 
 use anyhow::Result;
+use exchange::arguments::Serve;
 use gateway_faults::Rule;
-
-use crate::arguments::Serve;
 
 /// Looks up the rules of `--scenario`.
 pub fn apply_flag(args: &mut Serve) -> Result<()> {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result};
 use cli_support::Signals;
 use tracing::warn;
 
@@ -79,10 +79,4 @@ fn stop_with_parent(signals: &Signals) {
         }
         stop.store(true, Ordering::Release);
     });
-}
-
-/// Ends a wait during the start with an error, once a stop is requested.
-pub(crate) fn may_go_on_starting(stop: &AtomicBool) -> Result<()> {
-    ensure!(!stop.load(Ordering::Acquire), "stopped while it was starting");
-    Ok(())
 }

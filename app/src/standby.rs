@@ -9,6 +9,9 @@ use anyhow::{Context, Result, bail, ensure};
 use clap::Subcommand;
 use cli_support::text::shell_word;
 use config::Names;
+use exchange::arguments::Settings;
+use exchange::settings::load_with_names;
+use exchange::start::start_flags;
 use inspect::lost;
 use inspect::point_in_time::utc;
 use node::offline::Unconfirmed;
@@ -17,11 +20,8 @@ use protocol::{MILLISECOND_NS, Stamp};
 use serde_json::{Value, json};
 use store::Lock;
 
-use crate::arguments::Settings;
-use crate::commands::load_with_names;
 use crate::contact::AdminClient;
 use crate::data_folder::DataFolder;
-use crate::serve::start::start_flags;
 use crate::which_exchange::{Purpose, Role};
 
 /// A promoted standby writes a snapshot and starts from it, which takes longer with a large state.

@@ -8,9 +8,9 @@ use clap::error::{ContextKind, ContextValue, ErrorKind};
 use cli_support::escaped::escaped;
 use cli_support::text::command_line;
 use config::SETTINGS;
+use exchange::arguments::Settings;
 use user_input::spelling;
 
-use crate::arguments::Settings;
 use crate::help;
 use crate::running_exchange::RunningExchange;
 

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::path::Path;
 
 use anyhow::{Result, anyhow, bail};
-use cli_support::text::shell_word;
+use exchange::addresses::data_flag;
 use tracing::info;
 
 use crate::discovery::{self, DEFAULT_CLUSTER_FOLDER, DEFAULT_FOLDER, Exchange};
@@ -216,8 +216,4 @@ pub(crate) fn running_advice(purpose: Purpose) -> String {
 fn flags(exchanges: &[Exchange], purpose: Purpose) -> String {
     let flags = exchanges.iter().map(|exchange| data_flag(purpose.folder_of(exchange)));
     Vec::from_iter(flags).join(" or ")
-}
-
-pub(crate) fn data_flag(folder: &Path) -> String {
-    format!("--data {}", shell_word(&folder.to_string_lossy()))
 }

@@ -15,13 +15,13 @@ use bot_runner::folder_view::FolderView;
 use bot_runner::key::{KeyKind, ed25519_variables};
 use bot_runner::problems::Problem;
 use bot_runner::process::{BotProcess, Destination, Environment};
+use exchange::embedded::Handles;
 use platform::faketime;
 use pnl::text::exact;
 use protocol::Amount;
 
 use super::options::Backtest;
 use super::venue::Recorded;
-use crate::serve::embedded::Handles;
 use backtest::clock::Schedule;
 use backtest::plan::{Pace, Plan};
 use backtest::skip_idle::{Controller, IdleSkipper};

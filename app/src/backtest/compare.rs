@@ -21,6 +21,9 @@ use bot_runner::process::Environment;
 use bot_runner::run_container::RunContainer;
 use bot_runner::run_files::RunFiles;
 use cli_support::text::command_line;
+use exchange::arguments::Settings;
+use exchange::market_flags::ReadOptions;
+use exchange::settings::load_with_names;
 use history::read::export::escape_formula;
 use protocol::Amount;
 use recordings::Recording;
@@ -28,9 +31,6 @@ use rustix::process::{Pid, Signal, kill_process};
 
 use super::options::Backtest;
 use super::reports;
-use crate::arguments::Settings;
-use crate::commands::load_with_names;
-use crate::markets::ReadOptions;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 const RECORDING: &str = "recording.market";

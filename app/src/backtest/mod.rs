@@ -41,7 +41,7 @@ pub fn backtest(options: &Backtest, signals: &Signals, out: &mut dyn Write) -> R
     options.isolation.check(&options.command)?;
     options.isolation.require_program(&options.command)?;
     check_paths(options)?;
-    crate::logging::hide_info();
+    exchange::logging::hide_info();
     let comparison = &options.comparison;
     if let Some((folder, run)) =
         comparison.comparison_folder.as_deref().zip(comparison.comparison_run)

@@ -13,12 +13,11 @@ use clap::{Arg, Args, value_parser};
 use cli_support::open::path_parser;
 use cli_support::report_file::ReportFile;
 use demo_flags::account::AccountFlags;
+use exchange::market_flags::Markets;
 use gateway_faults::parse_latency;
 use markets::time;
 use protocol::Stamp;
 use user_input::duration;
-
-use crate::markets::Markets;
 
 #[derive(Debug, Clone, Args)]
 #[command(mut_args(adapt_flag_of_serve))]

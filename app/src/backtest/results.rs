@@ -6,6 +6,8 @@ use anyhow::{Context, Result};
 use backtest::Expiries;
 use bot_runner::notice;
 use bus::EventReader;
+use exchange::embedded::Handles;
+use exchange::views::performance::rejected_orders;
 use feed::update::{Detail, Listing};
 use gateway_core::price_source;
 use markets::demo_account::ACCOUNT;
@@ -16,8 +18,6 @@ use protocol::mirror::ClockAction;
 use protocol::{AccountId, Event, InstrumentDefinition, InstrumentId, MILLISECOND_NS, Stamp};
 
 use super::venue::Recorded;
-use crate::serve::embedded::Handles;
-use crate::serve::views::performance::rejected_orders;
 
 /// The number of events that are read between two checks of the bot and the clock.
 const EVENTS_PER_POLL: usize = 50_000;

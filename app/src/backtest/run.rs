@@ -16,6 +16,7 @@ use backtest::{DataKind, Outcome, Problem, clock, problem_warning, span_text};
 use bot_runner::folder_view::FolderView;
 use bot_runner::{blocked, problems};
 use cli_support::text::command_line;
+use exchange::embedded::{EmbeddedExchange, Handles};
 use feed::update::{Detail, Listing};
 use markets::demo_account::ACCOUNT;
 use mirror::MirrorStatus;
@@ -28,7 +29,6 @@ use super::options::Backtest;
 use super::results::{Finished, Results};
 use super::venue;
 use super::venue::Recorded;
-use crate::serve::embedded::{EmbeddedExchange, Handles};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// Too many requests, and too many orders.

@@ -9,6 +9,10 @@ use anyhow::{Context, Result, ensure};
 use backtest::plan::{Pace, Plan};
 use config::{Config, Deposit, Source, Venue};
 use demo_flags::account::AccountFlags;
+use exchange::arguments::{Serve, Settings};
+use exchange::embedded::{EmbeddedExchange, Handles};
+use exchange::market_flags::Markets;
+use exchange::serve_embedded;
 use feed::update::Detail;
 use markets::contracts::MirroredContract;
 use markets::demo_account::{ACCOUNT, add_unlisted};
@@ -20,10 +24,6 @@ use protocol::synthetic::BookShape;
 use protocol::{Amount, InstrumentDefinition, SCALE};
 
 use super::options::Backtest;
-use crate::arguments;
-use crate::markets::Markets;
-use crate::serve::embedded::{EmbeddedExchange, Handles};
-use crate::serve::serve_embedded;
 
 /// An account whose keys the bot does not get.
 const UNUSED_ACCOUNT: &str = "demo-maker";
@@ -43,12 +43,8 @@ pub(super) fn start(
         set.extend(["log.durability=async", "log.async_interval_ms=60000"].map(str::to_owned));
     }
     set.extend(options.set.iter().cloned());
-    let serve = arguments::Serve {
-        settings: arguments::Settings {
-            config: options.config.clone(),
-            data: Some(data.to_owned()),
-            set,
-        },
+    let serve = Serve {
+        settings: Settings { config: options.config.clone(), data: Some(data.to_owned()), set },
         demo: true,
         stocks: options.stocks,
         no_bots: true,
@@ -57,7 +53,7 @@ pub(super) fn start(
         latency: options.latency,
         // The funds depend on the recording, so `add_funds` makes them.
         account: AccountFlags { funds: Vec::new(), ..options.account.clone() },
-        ..arguments::Serve::default()
+        ..Serve::default()
     };
     let now = options.markets.now || plan.pace == Pace::RealTime;
     let markets = Markets { lockstep: true, speed: None, now, ..options.markets.clone() };

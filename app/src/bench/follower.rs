@@ -9,6 +9,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, anyhow, ensure};
 use cli_support::Signals;
 use cli_support::progress::Progress;
+use exchange::addresses::EXCHANGE_ENV;
 use colo::{EventFollower, Followed};
 use drill::Venue;
 use load::fix_client::FixKey;
@@ -21,7 +22,6 @@ use protocol::event::{CommandAnswered, Trade};
 use sdk::this_program;
 
 use crate::arguments::BenchFollower;
-use crate::discovery::EXCHANGE_ENV;
 use crate::load::{RACE, fix_address};
 
 const CONNECTIONS: usize = 8;

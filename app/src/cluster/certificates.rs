@@ -4,9 +4,9 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::{Context, Result};
+use exchange::demo::demo_tls;
 
 use super::nodes::Nodes;
-use crate::serve::demo::demo_tls;
 
 /// Writes the CAs of the running nodes into one file in `folder`. Returns the variables for `demo.env`.
 pub(super) fn variables(

@@ -13,6 +13,8 @@ use drill::{
     ClusterClient, DrillCluster, FakeClock, Feed, InterruptCheck, Layout, Links, ManagedCluster,
     NodeAction, traders_on,
 };
+use exchange::arguments::Settings;
+use exchange::demo::bots::Bots;
 use feed::shell::clock::now_ns;
 use gateway_fix::Role;
 use generator::PricePath;
@@ -35,8 +37,6 @@ use super::settings::NodeSettings;
 use super::standby_ports::StandbyPorts;
 use super::user_settings;
 use super::venue::Venue;
-use crate::arguments::Settings;
-use crate::serve::demo::bots::Bots;
 
 const CONFIG_BYTES_MAX: u64 = 64 << 20;
 
@@ -328,7 +328,7 @@ impl ManagedCluster for LocalSite {
         let node = &self.nodes.all[0];
         let settings =
             Settings { config: Some(node.config.clone()), data: None, set: node.settings.clone() };
-        let local = crate::commands::load(&settings)?.local;
+        let local = exchange::settings::load(&settings)?.local;
         Ok(match local.durability {
             Durability::Sync => Duration::ZERO,
             Durability::Async => local.async_interval,

@@ -4,12 +4,11 @@ use std::net::UdpSocket;
 use std::path::Path;
 
 use anyhow::Result;
+use exchange::gateway::itch_feed::has_multicast;
+use exchange::itch_addresses;
 use itch::publisher::{Options, Sockets};
 use itch::receiver::Addresses;
 use sdk::ReservedPort;
-
-use crate::itch::addresses;
-use crate::serve::gateway::itch_feed::has_multicast;
 
 #[derive(Debug)]
 pub(crate) struct FeedPorts {
@@ -22,7 +21,7 @@ pub(crate) struct FeedPorts {
 impl FeedPorts {
     /// Takes the ports in the `demo.env` of `folder` again, or else free ones. `None` without multicast.
     pub(crate) fn take(folder: &Path, nodes: usize) -> Result<Option<FeedPorts>> {
-        let last = addresses::of_last_demo(folder).unwrap_or_else(addresses::of_demo);
+        let last = itch_addresses::of_last_demo(folder).unwrap_or_else(itch_addresses::of_demo);
         if !has_multicast(last.interface) {
             return Ok(None);
         }

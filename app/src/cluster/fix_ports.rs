@@ -3,10 +3,9 @@
 use std::path::Path;
 
 use anyhow::Result;
+use exchange::gateway::fix_ports::{FixAddresses, of_last_demo};
 use gateway_fix::Role;
 use sdk::ReservedPort;
-
-use crate::serve::gateway::fix_ports::{FixAddresses, of_last_demo};
 
 /// The default has no ports, so FIX is off.
 #[derive(Debug, Default)]

@@ -5,11 +5,10 @@ use std::path::Path;
 use anyhow::Result;
 use config::Instrument;
 use drill::MirrorFlags;
+use exchange::arguments::Settings;
 use live_feed::known_sources::KnownSources;
 use live_feed::mirroring;
 use markets::instruments;
-
-use crate::arguments::Settings;
 
 /// Without `--mirror`, the mirrors are those of the last start of the node in this folder.
 pub(super) fn or_last(given: &MirrorFlags, node_data: &Path) -> MirrorFlags {
@@ -24,7 +23,7 @@ pub(super) fn or_last(given: &MirrorFlags, node_data: &Path) -> MirrorFlags {
 /// Asks the venues for the instruments that the nodes are going to define.
 pub(super) fn instruments(flags: &MirrorFlags) -> Result<Vec<Instrument>> {
     let settings = Settings { config: None, data: None, set: flags.set.clone() };
-    let mut feed = crate::commands::load(&settings)?.local.feed;
+    let mut feed = exchange::settings::load(&settings)?.local.feed;
     if flags.mirror.is_empty() {
         return Ok(Vec::new());
     }

@@ -28,18 +28,19 @@ use cli_support::text::shell_word;
 use config::local::listen_address;
 use demo_flags::generated::PriceFlags;
 use drill::{ClusterClient, NodeStatus};
+use exchange::arguments::{DEFAULT_SEED, Settings};
+use exchange::demo;
+use exchange::demo::bots::Bots;
+use exchange::gateway::certificate::{BINANCE_NAMES, apply_demo_defaults};
+use exchange::gateway::web_ui;
+use exchange::logging::banner;
+use exchange::start::stop_request::may_go_on_starting;
 use markets::demo::{DemoMarket, parse_pairs};
 use markets::demo_stocks::DemoStocks;
 use sdk::{ReservedPort, Rest, Signal};
 use tracing::{info, warn};
 
 use crate::arguments;
-use crate::logging::banner;
-use crate::serve::demo;
-use crate::serve::demo::bots::Bots;
-use crate::serve::gateway::certificate::{BINANCE_NAMES, apply_demo_defaults};
-use crate::serve::gateway::web_ui;
-use crate::signals::may_go_on_starting;
 pub use drill_site::start_drill_site;
 use fair_prices::FairPrices;
 use feed_ports::FeedPorts;
@@ -66,7 +67,7 @@ pub fn demo(args: &arguments::Cluster, signals: &Signals) -> Result<()> {
         live_feed::generated::expand_source(book)?;
     }
     // The nodes inherit the environment variables, which can switch TLS, FIX and ITCH off.
-    let mut inherited = crate::commands::load(&arguments::Settings::default())?;
+    let mut inherited = exchange::settings::load(&Settings::default())?;
     apply_demo_defaults(&mut inherited);
     let has_tls = inherited.local.tls.mode != tls::Mode::Off;
     let mirror_flags = mirrors::or_last(&args.mirrors, &args.data.join("node-1"));
@@ -81,14 +82,14 @@ pub fn demo(args: &arguments::Cluster, signals: &Signals) -> Result<()> {
         named: if args.stocks { Vec::new() } else { parse_pairs(&args.symbols)? },
         has_default_symbols: mirrored.is_empty(),
         prices: PriceFlags { intraday, ..args.prices },
-        seed: args.seed.unwrap_or(arguments::DEFAULT_SEED),
+        seed: args.seed.unwrap_or(DEFAULT_SEED),
         moves: true,
     };
     let (mut nodes, page_token) =
         prepare(args, client_ports(args)?, (&market, &mirrored), &inherited.local)?;
     let mut arguments = mirrors::arguments(&mirror_flags);
     arguments.extend(args.feed.iter().map(|book| format!("--feed={book}")));
-    let keys_file = std::path::absolute(args.data.join(crate::discovery::DEMO_ENV))?;
+    let keys_file = std::path::absolute(args.data.join(exchange::addresses::DEMO_ENV))?;
     arguments.push(format!("--ready-after={}", keys_file.display()));
     nodes.all.iter_mut().for_each(|node| node.arguments.clone_from(&arguments));
     let contacts = nodes.contacts();
@@ -117,8 +118,10 @@ pub fn demo(args: &arguments::Cluster, signals: &Signals) -> Result<()> {
     if has_tls || !nodes.fix.addresses.is_empty() {
         more.extend(nodes.venue.ed25519_key()?.variables(&args.data)?);
     }
-    more.extend(crate::serve::gateway::fix_ports::variables(&nodes.fix.addresses));
-    more.extend(nodes.feed.iter().flat_map(|it| crate::itch::addresses::variables(&it.addresses)));
+    more.extend(exchange::gateway::fix_ports::variables(&nodes.fix.addresses));
+    more.extend(
+        nodes.feed.iter().flat_map(|it| exchange::itch_addresses::variables(&it.addresses)),
+    );
     let env = demo::write_env(&args.data, &addresses, &keys, example, token, &more)?;
     if let Some(first) = nodes.all.first() {
         banner!("{}", web_ui::link(first.port.address, &page_token));

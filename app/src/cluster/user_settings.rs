@@ -3,8 +3,7 @@
 use anyhow::{Result, ensure};
 use cli_support::text::command_line;
 use config::SETTINGS;
-
-use crate::arguments::Settings;
+use exchange::arguments::Settings;
 
 /// With another value, the nodes would use folders that are not the drill's, or the drill would not reach them.
 const SET_BY_DRILL: [&str; 9] = [
@@ -25,7 +24,7 @@ pub(super) fn check(assignments: &[String]) -> Result<()> {
         let (key, _) = split(assignment);
         ensure!(!SET_BY_DRILL.contains(&key), "the drill sets {key} itself: leave out that --set");
     }
-    crate::commands::load(&Settings { config: None, data: None, set: assignments.to_vec() })?;
+    exchange::settings::load(&Settings { config: None, data: None, set: assignments.to_vec() })?;
     Ok(())
 }
 

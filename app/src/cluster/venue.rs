@@ -7,15 +7,14 @@ use std::path::Path;
 use anyhow::{Context, Result, ensure};
 use config::contract::DEMO_WALLET;
 use config::{Config, Instrument};
+use exchange::demo;
+use exchange::demo::demo_tls::Ed25519Key;
 use markets::demo::{DemoMarket, VENUE};
 use markets::demo_account::{ACCOUNT, SHORT_SELLER_CASH, SHORT_SELLERS};
 use markets::instruments::{DEMO_FUNDS, DEMO_WALLET_FUNDS, generated_funds};
 use protocol::Amount;
 use sdk::Credentials;
 use toml::{Table, Value};
-
-use crate::serve::demo;
-use crate::serve::demo::demo_tls::Ed25519Key;
 
 const SHORT_SALES_KEY: &str = "short_sales";
 

@@ -1,6 +1,5 @@
 //! `outcry itch`: finds the feed to receive, or the log to export.
 
-pub(crate) mod addresses;
 pub(crate) mod args;
 
 use std::io::Write;
@@ -9,12 +8,13 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use cli_support::Signals;
 use cli_support::open::Variables;
+use exchange::itch_addresses;
+use exchange::snapshot_state::translator_of;
 use feed_tools::itch::{Output, export, listen};
 use itch::receiver::Addresses;
 
 use crate::bundle;
 use crate::contact::running_at;
-use crate::snapshot_state::translator_of;
 use crate::which_exchange::{Purpose, Role, choose};
 pub use args::Itch;
 use args::Listen;
@@ -61,7 +61,7 @@ fn find_addresses(args: &Listen) -> Result<Addresses> {
         {
             exchange.env_file()
         }
-        None => match addresses::read(|name| std::env::var(name).ok())? {
+        None => match itch_addresses::read(|name| std::env::var(name).ok())? {
             Some(addresses) => return Ok(addresses),
             None => choose(None, WATCH)?.env_file(),
         },
@@ -72,7 +72,7 @@ fn find_addresses(args: &Listen) -> Result<Addresses> {
             file.display()
         )
     })?;
-    addresses::read(|name| variables.get(name).map(str::to_owned))?.with_context(|| {
+    itch_addresses::read(|name| variables.get(name).map(str::to_owned))?.with_context(|| {
         format!(
             "the exchange of {} has no ITCH feed: start it with `itch.groups`, or a demo with --set demo.extras=itch",
             file.display()

@@ -12,6 +12,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use anyhow::{Context, Result, ensure};
 use cli_support::report_file::ReportFile;
 use cli_support::{Signals, progress};
+use exchange::addresses::data_flag;
 use drill::Venue;
 use load::fix_client::{FixAddress, FixKey};
 use load::{FixOptions, LoadOptions, Progress, run};
@@ -23,7 +24,7 @@ use self::problems::rejections;
 use self::report::Report;
 use crate::arguments;
 use crate::contact::Contact;
-use crate::which_exchange::{Purpose, Role, data_flag};
+use crate::which_exchange::{Purpose, Role};
 
 const RATES_MAX: usize = 100;
 

@@ -4,9 +4,9 @@ use std::io::Write;
 
 use anyhow::{Result, anyhow, ensure};
 use clap::Subcommand;
+use exchange::arguments::Settings;
 use serde_json::{Map, Value};
 
-use crate::arguments::Settings;
 use crate::contact::AdminClient;
 
 #[derive(Debug, Subcommand)]

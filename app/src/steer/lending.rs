@@ -6,13 +6,13 @@ use anyhow::{Context, Result};
 use clap::Args;
 use cli_support::escaped::Escaped;
 use cli_support::text::decimal;
+use exchange::arguments::Settings;
 use gateway_core::state::lending::UNLIMITED;
 use protocol::{Amount, Quantity};
 use sdk::encoded;
 use serde_json::{Value, json};
 
 use super::phase::{choose, symbol_of};
-use crate::arguments::Settings;
 use crate::contact::AdminClient;
 
 #[derive(Debug, Args)]

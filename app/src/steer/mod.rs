@@ -11,12 +11,12 @@ use std::io::Write;
 use anyhow::{Result, anyhow};
 use clap::Args;
 use cli_support::text::{choices, decimal};
+use exchange::arguments::Settings;
 use markets::demo_account::ACCOUNT;
 use protocol::Amount;
 use protocol::instrument::AssetName;
 use serde_json::{Value, json};
 
-use crate::arguments::Settings;
 use crate::contact::{AdminClient, Rejected};
 use crate::running_exchange::RunningExchange;
 use crate::tips::command_for;

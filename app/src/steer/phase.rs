@@ -6,12 +6,12 @@ use std::io::Write;
 use anyhow::{Context, Result, ensure};
 use clap::Args;
 use cli_support::text::choices;
+use exchange::arguments::Settings;
 use gateway_core::calendar::{parse_status, settable_words};
 use protocol::InstrumentStatus;
 use sdk::encoded;
 use serde_json::{Value, json};
 
-use crate::arguments::Settings;
 use crate::contact::AdminClient;
 
 #[derive(Debug, Args)]

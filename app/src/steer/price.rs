@@ -6,12 +6,12 @@ use anyhow::{Context, Result, ensure};
 use clap::Args;
 use cli_support::rate;
 use cli_support::text::{choices, decimal};
+use exchange::arguments::Settings;
 use marketdata::names::{DEFAULT_SYMBOLS_WORD, Pair};
 use protocol::{Price, SCALE};
 use sdk::{Rest, encoded};
 use serde_json::{Value, json};
 
-use crate::arguments::Settings;
 use crate::contact::AdminClient;
 use crate::running_exchange::RunningExchange;
 use crate::tips::command_for;

@@ -11,10 +11,10 @@ use bot_runner::problems::{self, Problem};
 use clap::Args;
 use cli_support::Signals;
 use cli_support::text::one_line;
+use exchange::arguments::Settings;
 use gateway_core::calendar::time_text;
 use serde_json::Value;
 
-use crate::arguments::Settings;
 use crate::contact::AdminClient;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(200);

@@ -217,7 +217,7 @@ fn spot_shows_nothing_of_futures() {
         }
         match engine.last_sequence().0 % 1_000 {
             300 => translator = Translator::load(&translator.save()).unwrap(),
-            600 => translator = outcry::snapshot_state::translator_of(engine),
+            600 => translator = exchange::snapshot_state::translator_of(engine),
             _ => {}
         }
     });

@@ -102,6 +102,7 @@ pub(crate) const ROWS: &[Row] = &[
     row("app/markets", "markets", "protocol user-input cli-support node generator marketdata feed mirror recordings pnl inspect demo-flags config").system_tests("serve::markets serve::generated_market serve::demo serve::demo_account").suites("backtest generated_prices"),
     row("app/live-feed", "live-feed", "protocol cli-support store bus node generator marketdata mock-venue feed mirror config markets").system_tests("serve::feeds serve::feed_live serve::markets::live").suites("feed"),
     row("app/feed-tools", "feed-tools", "protocol cli-support engine node marketdata feed mirror itch recordings gateway-core binance-streams colo history live-feed").system_tests("serve::feeds serve::itch_feed").suites("feed"),
+    row("app/exchange", "exchange", ANY_ABOVE).system_tests("serve::decisions serve::demo serve::logging serve::manual serve::modes serve::operations serve::shutdown").suites("guides"),
     row("app/doctor", "doctor", "protocol platform tls gateway-core config").system_tests("manual").suites("guides"),
     row("app", "outcry", ANY_ABOVE).system_tests("manual serve::decisions serve::demo serve::logging serve::manual serve::modes serve::operations serve::shutdown").suites("guides"),
     row("tests/support", TEST_SUPPORT, "sdk"),

@@ -17,11 +17,11 @@ const ENGINE_FEATURES_REJECTED: &[&str] = &["default", "std", "default-hasher", 
 const ONLY_IN: &[(&str, &str)] = &[
     (
         "serde_json",
-        "outcry config gateway-core binance-streams binance-api binance-spot binance-futures gateway-faults gateway feed history sdk bots load top test-support bench fuzz xtask inspect recordings bot-runner certify drill soak pnl backtest sbe json-scan doctor mock-venue core-tests marketdata-tests isolation markets live-feed feed-tools",
+        "outcry exchange config gateway-core binance-streams binance-api binance-spot binance-futures gateway-faults gateway feed history sdk bots load top test-support bench fuzz xtask inspect recordings bot-runner certify drill soak pnl backtest sbe json-scan doctor mock-venue core-tests marketdata-tests isolation markets live-feed feed-tools",
     ),
     (
         "anyhow",
-        "outcry config xtask bus colo cli-support demo-flags node inspect bot-runner certify drill workload recordings mirror itch simulation soak backtest doctor manual core-tests marketdata-tests isolation markets live-feed feed-tools",
+        "outcry exchange config xtask bus colo cli-support demo-flags node inspect bot-runner certify drill workload recordings mirror itch simulation soak backtest doctor manual core-tests marketdata-tests isolation markets live-feed feed-tools",
     ),
 ];
 /// The third-party packages that a crate outside of `tests/` may have as dev-dependencies.

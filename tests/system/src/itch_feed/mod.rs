@@ -4,8 +4,8 @@ mod audit;
 mod generated_stocks;
 
 use engine::Engine;
+use exchange::snapshot_state::translator_of;
 use itch::Translator;
-use outcry::snapshot_state::translator_of;
 use protocol::{Event, SECOND_NS, Sequence, Sequenced};
 use random_log::{RandomLog, Shape};
 

@@ -13,7 +13,7 @@ use std::sync::LazyLock;
 use std::thread;
 
 use clap::Parser;
-use outcry::arguments::{self};
+use exchange::arguments::Settings;
 use outcry::cli::Cli;
 use sdk::{ReservedPort, Signal};
 use serde_json::Value;
@@ -215,7 +215,7 @@ impl Setting {
     }
 
     /// The settings with which other commands work on the same folder and configuration.
-    pub(super) fn settings(&self) -> arguments::Settings {
+    pub(super) fn settings(&self) -> Settings {
         let arguments =
             ["outcry", "serve"].into_iter().chain(self.arguments.iter().map(String::as_str));
         let outcry::cli::Command::Serve { serve: args, .. } = Cli::parse_from(arguments).command
@@ -226,7 +226,7 @@ impl Setting {
     }
 
     /// Like `settings`, for commands that connect to the node at this `HOST:PORT`.
-    pub(super) fn settings_at(&self, address: &str) -> arguments::Settings {
+    pub(super) fn settings_at(&self, address: &str) -> Settings {
         self.clone().set("server.listen", address.trim_start_matches("http://")).settings()
     }
 

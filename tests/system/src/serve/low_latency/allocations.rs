@@ -71,7 +71,7 @@ fn an_order_takes_few_allocations_in_the_loop() {
     let signals = Signals::default();
     let allocations = thread::scope(|scope| {
         let _stop = Stop(&signals);
-        scope.spawn(|| outcry::serve::serve(&serve, &markets, &signals).unwrap());
+        scope.spawn(|| exchange::serve(&serve, &markets, &signals).unwrap());
         let ready: Value = until("it is ready", || {
             serde_json::from_slice(&fs::read(folder.path().join("ready")).ok()?).ok()
         });

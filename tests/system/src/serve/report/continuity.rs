@@ -61,7 +61,7 @@ impl Folder {
         let line = ["outcry", "run", "report", "--data", &data];
         let line = line.into_iter().chain(more.iter().copied());
         let Command::Run(Run::Report(args)) = Cli::parse_from(line).command else { panic!() };
-        outcry::report::run(&args, &Signals::default()).map_err(|error| format!("{error:#}"))
+        exchange::report::run(&args, &Signals::default()).map_err(|error| format!("{error:#}"))
     }
 
     fn file(&self) -> Target {

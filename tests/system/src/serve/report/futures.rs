@@ -65,7 +65,7 @@ fn lose_position(server: &Server) {
 pub(super) fn write_report(data: &Path, url: &str) -> Target {
     let line = ["outcry", "run", "report", "--data", data.to_str().unwrap(), "--database", url];
     let Command::Run(Run::Report(args)) = Cli::parse_from(line).command else { panic!() };
-    outcry::report::run(&args, &Signals::default()).unwrap();
+    exchange::report::run(&args, &Signals::default()).unwrap();
     target(url)
 }
 
