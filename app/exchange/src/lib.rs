@@ -1,10 +1,69 @@
-//! `outcry serve`: a node with a gateway in front of it, and trading bots in the demo. `run node` and
-//! `run gateway` run the same parts as separate processes. [`Server::start`] lists the components, and
-//! docs/internals/ARCHITECTURE.md their threads.
+//! The exchange as a process: `outcry serve`, and its parts `run node`, `run gateway` and `run report`. It knows
+//! nothing of the tools that test bots. docs/internals/ARCHITECTURE.md explains the components and their threads.
+
+/// Starts each component that the configuration asks for. The ports are bound already.
+fn start_components(
+    start: &Startup<'_>,
+    mut run: RunState,
+    restart: Option<Restart>,
+    port: Option<Port>,
+    itch: Option<PreparedItch>,
+    signals: &Signals,
+) -> Result<ControlFlow<Restart, Server>> {
+    let event_store = start.recover(&mut run, restart, port.as_ref(), signals)?;
+    let RecoveredNode { node, sequence, sealer, producers, feed, is_new_demo } = event_store;
+    start.generate_admin_token(&sealer)?;
+    server::record_start(start, &run, false);
+
+    // Its stages are the sequencer, replication, the order manager and the matching engine.
+    let pipeline = Pipeline::start(start, run, node, sequence, sealer)?;
+    let JoinedProducers { supervisor, mirrors, gateway, pending_changes } =
+        match producers.join(start, &pipeline, port.as_ref(), signals) {
+            Ok(ControlFlow::Continue(joined)) => joined,
+            Ok(ControlFlow::Break(restart)) => {
+                return pipeline.abort().and(Ok(ControlFlow::Break(restart)));
+            }
+            // A failed stage is the root cause, so its error comes first.
+            Err(error) => return pipeline.abort().and(Err(error)),
+        };
+    components::save_sources(start);
+    standby::save_flags(start);
+    let mirrors = mirrors.zip(start.sources.as_ref());
+    let mirror_feed = mirrors.as_ref().and_then(|(joined, sources)| joined.mirror_feed(sources));
+
+    // These precede the gateway, which takes the request for a promotion, and whose `/readyz` covers the report.
+    let standby = standby::watch_configuration(start, &pipeline, gateway.as_ref())?;
+    let view_snapshots = pipeline.start_view_snapshots(start);
+    let reporter = start_reporter(start, &pipeline)?;
+
+    let client_gateway =
+        start_client_gateway(start, &pipeline, port.zip(gateway), &view_snapshots)?;
+    let market_data_publisher = start_publisher(start, &pipeline, itch)?;
+    let feed_adapter = feed.map(|feed| feed.start(mirror_feed)).transpose()?;
+    let mirrors = mirrors.map(|(joined, sources)| joined.start(sources)).transpose()?;
+
+    Ok(ControlFlow::Continue(Server {
+        view_snapshots,
+        client_gateway,
+        market_data_publisher,
+        feed_adapter,
+        mirrors,
+        reporter,
+        backlog_watch: components::watch_backlog(start, &pipeline),
+        run: pipeline.run,
+        running: pipeline.running,
+        standby_links: pipeline.standby_links,
+        supervisor,
+        pending_changes,
+        configuration_watch: standby,
+        is_new_demo,
+    }))
+}
 
 pub mod addresses;
 pub mod arguments;
 mod cluster;
+mod components;
 pub mod demo;
 pub mod embedded;
 mod exchange_env;
@@ -15,6 +74,7 @@ pub mod market_flags;
 pub mod next_start;
 mod no_proxy;
 mod pipeline;
+mod process;
 mod producers;
 mod ready_file;
 pub mod report;
@@ -31,195 +91,19 @@ mod threads;
 pub mod views;
 
 use std::ops::ControlFlow;
-use std::sync::atomic::{AtomicBool, Ordering};
 
-use anyhow::{Result, ensure};
+use anyhow::Result;
 use cli_support::Signals;
-use config::Config;
-use demo_flags::account::AccountFlags;
-use live_feed::generated_venues::GeneratedVenues;
-use live_feed::known_sources::KnownSources;
-use markets::contracts::MirroredContract;
-use node::is_event_log_damage;
-use protocol::InstrumentDefinition;
-use tracing::{info, warn};
 
-use embedded::{EmbeddedExchange, Handles};
+use cluster::standby;
+use components::{start_client_gateway, start_publisher, start_reporter};
 pub use gateway::external_gateway::run_gateway;
 use gateway::itch_feed::PreparedItch;
 use gateway::port::Port;
-use market_flags::Markets;
+use pipeline::Pipeline;
+pub use process::{run_node, serve, serve_embedded};
+use producers::JoinedProducers;
 use run_state::{Restart, RunState};
 use server::Server;
 use start::Startup;
-
-/// The default size of a recorded market's segments. Each run takes a new folder, with four of them at least.
-const RECORDED_SEGMENT_BYTES: u64 = 4 << 20;
-
-/// Serves until a stop signal. Errors say what to do next.
-pub fn serve(args: &arguments::Serve, markets: &Markets, signals: &Signals) -> Result<()> {
-    let mut start = Startup::read(args, markets, true)?;
-    // The data folder is known only now.
-    let kept = sources::kept_mirrors::with_last_mirrors(markets, start.data());
-    if kept.mirror != markets.mirror {
-        start = Startup::read(args, &kept, true)?;
-    }
-    start.open_sources(&kept, signals)?;
-    keep_running(start, signals)
-}
-
-/// Starts a demo that has only the recording's symbols, on a thread. `adjust` may change the configuration and
-/// the demo's, when the recorded instruments are known. With `moves_clock`, only the caller moves the clock.
-pub fn serve_embedded(
-    args: arguments::Serve,
-    markets: Markets,
-    moves_clock: bool,
-    interrupt: &AtomicBool,
-    adjust: impl FnOnce(
-        &mut Config,
-        &mut Config,
-        &[InstrumentDefinition],
-        &[MirroredContract],
-    ) -> Result<()>
-    + Send
-    + 'static,
-) -> Result<(EmbeddedExchange, Handles)> {
-    EmbeddedExchange::start(moves_clock, interrupt, move |embedding, signals| {
-        let mut start =
-            Startup { embedding: Some(embedding), ..Startup::read(&args, &markets, true)? };
-        start.demo.iter_mut().for_each(|demo| demo.venue.instruments.clear());
-        start::cores::share_with_bot(&mut start.config.local);
-        start.open_sources(&markets, signals)?;
-        if let Some((demo, sources)) = start.demo.as_mut().zip(start.sources.as_ref()) {
-            adjust(&mut start.config, demo, &sources.instruments, &sources.contracts)?;
-        }
-        keep_running(start, signals)
-    })
-}
-
-/// `outcry run node`: the same without a gateway.
-pub fn run_node(args: &arguments::RunNode, signals: &Signals) -> Result<()> {
-    let args = arguments::Serve {
-        settings: args.settings.clone(),
-        demo: args.demo,
-        stocks: args.stocks,
-        account: AccountFlags { short_sales: args.short_sales, ..AccountFlags::default() },
-        pin: args.pin,
-        ready_file: args.ready_file.clone(),
-        with_parent: args.with_parent,
-        ..arguments::Serve::default()
-    };
-    let start = Startup::read(&args, &Markets::default(), false)?;
-    ensure!(
-        start.is_single_node(),
-        "a node of a cluster has its gateway inside: run it with `outcry serve`"
-    );
-    keep_running(start, signals)
-}
-
-fn keep_running(mut start: Startup<'_>, signals: &Signals) -> Result<()> {
-    start.prepare_short_sales()?;
-    start::cores::prepare(&mut start.config.local)?;
-    let mut restart = None;
-    let mut is_repaired = false;
-    loop {
-        restart = match start.run(restart, signals) {
-            Ok(restart) => restart,
-            // The views read the entire event log and so can find damage that recovery, which reads its end, missed.
-            Err(error) if is_event_log_damage(&error) && !is_repaired => {
-                warn!("{error:#}");
-                Some(Restart::DamagedEvents)
-            }
-            // A gap fails the node's stages. Any other error ends the process.
-            Err(error) => Some(Restart::LogGap(error.downcast()?)),
-        };
-        match restart {
-            None => return Ok(()),
-            Some(Restart::LogGap(_)) => {}
-            Some(Restart::DamagedEvents) => is_repaired = true,
-            Some(Restart::SlotTakenOver) => warn!(
-                "a duplicate of this node has been in the cluster meanwhile: keep it \
-                 switched off. This node joins again"
-            ),
-            Some(Restart::Standby) => info!("the standby starts again"),
-        }
-    }
-}
-
-impl Startup<'_> {
-    fn open_sources(&mut self, markets: &Markets, signals: &Signals) -> Result<()> {
-        if !markets.market.is_empty() && !self.config.is_given("log.segment_bytes") {
-            self.config.local.segment_bytes = RECORDED_SEGMENT_BYTES;
-        }
-        // The nodes of `cluster --demo` have their generated prices from a configuration file.
-        let instruments = &self.config.venue.instruments;
-        let has_configured_prices = markets.mirror.is_empty()
-            && instruments.iter().any(|instrument| instrument.prices.generated().is_some());
-        if (self.args.demo || has_configured_prices) && markets.market.is_empty() {
-            let books = self.config.local.feed.sources.iter().chain(&markets.mirror);
-            let generated = self.demo_market.generated(true);
-            self.generated_venues = GeneratedVenues::of(books, generated, self.data());
-        }
-        markets.check_file_flags()?;
-        let demo = self.demo.as_mut();
-        if !markets.market.is_empty() {
-            let flags = (self.args, markets);
-            self.sources = Some(sources::recorded_sources::open(
-                flags,
-                &mut self.config,
-                demo,
-                &self.demo_market,
-                signals,
-            )?);
-            start::stocks::note_for_advice(&mut self.config, self.demo.as_ref());
-        } else if !markets.mirror.is_empty() {
-            self.sources =
-                Some(sources::live_sources::open(markets, &mut self.config, demo, signals)?);
-        } else if self.config.local.standby.of.is_empty() {
-            sources::kept_mirrors::check_sources_stay(&KnownSources::default(), self.data())?;
-        }
-        Ok(())
-    }
-
-    /// Runs the server once. Returns why it has to run again, if it has to.
-    fn run(&mut self, restart: Option<Restart>, signals: &Signals) -> Result<Option<Restart>> {
-        let has_gateway = self.has_gateway;
-        let port = has_gateway.then(|| Port::take(self)).transpose().map_err(|error| {
-            // Another port alone would only lead to the next error.
-            if !store::Lock::is_held(self.data()) {
-                return error;
-            }
-            let fix_ports = ["fix.order_entry", "fix.drop_copy", "fix.market_data"];
-            let fixed = fix_ports.into_iter().filter(|key| self.config.is_given(key));
-            let free_ports = String::from_iter(fixed.map(|key| format!(" --set {key}=0")));
-            error.context(format!(
-                "an exchange already runs in {} (for a second one, add --listen 0 --data second-data{free_ports})",
-                self.data().display()
-            ))
-        })?;
-        if let Some(port) = &port {
-            // With port 0, a restart within this process must not move to another port.
-            self.config.local.listen = port.address()?;
-        }
-        let itch = PreparedItch::bind(self)?;
-        let feed = itch.as_ref().map(|itch| (itch.handle.clone(), itch.addresses()));
-        let run = RunState { itch: feed, ..RunState::default() };
-        if itch.is_some() {
-            self.open_tls()?;
-        }
-        start::modes::warn_of_unused_settings(self, &run, true);
-        let mut server = match Server::start(self, run, restart, port, itch, signals) {
-            Ok(ControlFlow::Continue(server)) => server,
-            // The stop was requested. Proposed commands are in the log, and the next start proposes the rest.
-            _ if signals.stop.load(Ordering::Acquire) => {
-                info!("stopped while it was starting");
-                return Ok(None);
-            }
-            Ok(ControlFlow::Break(restart)) => return Ok(Some(restart)),
-            Err(error) => return Err(error),
-        };
-        server.announce(self)?;
-        let outcome = server.wait(self, signals);
-        server.stop(self, outcome)
-    }
-}
+use start::recovery::RecoveredNode;

@@ -1,6 +1,5 @@
-//! The components of a serving process: started, supervised and stopped in order.
+//! The running components of a process: announced, supervised, and stopped in order.
 
-use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::thread;
@@ -20,19 +19,16 @@ use super::cluster::pending_changes::PendingChanges;
 use super::cluster::standby;
 use super::cluster::standby_configuration::ConfigurationWatch;
 use super::embedded::Handles;
-use super::gateway::gateway_thread::{GatewayThread, JoinedGateway};
-use super::gateway::itch_feed::{self, PreparedItch};
-use super::gateway::port::Port;
-use super::gateway::{host, publishing};
-use super::pipeline::{Pipeline, may_go_on};
-use super::producers::JoinedProducers;
+use super::gateway::gateway_thread::GatewayThread;
+use super::gateway::host;
+use super::gateway::itch_feed;
+use super::pipeline::may_go_on;
 use super::ready_file::{remove_ready_file, write_ready_file};
 use super::run_state::{Restart, RunState};
 use super::snapshots::SnapshotSchedule;
 use super::sources::Sources;
 use super::sources::mirroring::MirrorRunner;
 use super::start::Startup;
-use super::start::recovery::RecoveredNode;
 use super::start::{cores, power_failure};
 use super::supervisor::Supervisor;
 use super::views::view_snapshots::{FrozenViews, ViewSnapshots};
@@ -49,93 +45,32 @@ const FOLDER_CHECK_INTERVAL: Duration = Duration::from_millis(100);
 
 /// All running parts of the process.
 pub(super) struct Server {
-    run: RunState,
-    running: RunningNode,
-    standby_links: StandbyLinks,
+    pub(super) run: RunState,
+    pub(super) running: RunningNode,
+    pub(super) standby_links: StandbyLinks,
     /// `None` if all gateways are separate processes.
-    client_gateway: Option<GatewayThread>,
+    pub(super) client_gateway: Option<GatewayThread>,
     /// `None` in a cluster, whose nodes accept no external producers.
-    supervisor: Option<Supervisor>,
-    pending_changes: Option<PendingChanges>,
+    pub(super) supervisor: Option<Supervisor>,
+    pub(super) pending_changes: Option<PendingChanges>,
     /// Set on a standby.
-    configuration_watch: Option<ConfigurationWatch>,
-    view_snapshots: Arc<ViewSnapshots>,
-    feed_adapter: Option<RunningFeed>,
-    mirrors: Option<MirrorRunner>,
-    fanout: Option<Fanout>,
-    itch_publisher: Option<itch::publisher::Publisher>,
-    reporter: Option<RunningReport>,
-    backlog_watch: BacklogWatch,
-    is_new_demo: bool,
+    pub(super) configuration_watch: Option<ConfigurationWatch>,
+    pub(super) view_snapshots: Arc<ViewSnapshots>,
+    pub(super) feed_adapter: Option<RunningFeed>,
+    pub(super) mirrors: Option<MirrorRunner>,
+    pub(super) market_data_publisher: MarketDataPublisher,
+    pub(super) reporter: Option<RunningReport>,
+    pub(super) backlog_watch: BacklogWatch,
+    pub(super) is_new_demo: bool,
+}
+
+/// The parts that publish outside of the client gateway, which serves its own subscribers.
+pub(super) struct MarketDataPublisher {
+    pub(super) itch: Option<itch::publisher::Publisher>,
+    pub(super) fanout: Option<Fanout>,
 }
 
 impl Server {
-    /// Starts each component that the configuration asks for. The ports are bound already.
-    pub(super) fn start(
-        start: &Startup<'_>,
-        mut run: RunState,
-        restart: Option<Restart>,
-        port: Option<Port>,
-        itch: Option<PreparedItch>,
-        signals: &Signals,
-    ) -> Result<ControlFlow<Restart, Server>> {
-        // The event store.
-        let RecoveredNode { node, sequence, sealer, producers, feed, is_new_demo } =
-            start.recover(&mut run, restart, port.as_ref(), signals)?;
-        start.generate_admin_token(&sealer)?;
-        record_start(start, &run, false);
-        // The sequencer, replication, the order manager and the matching engine.
-        let pipeline = Pipeline::start(start, run, node, sequence, sealer)?;
-        let JoinedProducers { supervisor, mirrors, gateway, pending_changes } =
-            match producers.join(start, &pipeline, port.as_ref(), signals) {
-                Ok(ControlFlow::Continue(joined)) => joined,
-                Ok(ControlFlow::Break(restart)) => {
-                    return pipeline.abort().and(Ok(ControlFlow::Break(restart)));
-                }
-                // A failed stage is the root cause, so its error comes first.
-                Err(error) => return pipeline.abort().and(Err(error)),
-            };
-        if let Some(known) = start.sources.as_ref().and_then(|sources| sources.known.as_ref())
-            && let Err(error) = known.write(&store::Disk, start.data())
-        {
-            warn!("{error:#}: the next start needs the mirrored venues");
-        }
-        standby::save_flags(start);
-        // Before the gateway, which takes the request for a promotion.
-        let configuration_watch = standby::watch_configuration(start, &pipeline, gateway.as_ref())?;
-        let mirrors = mirrors.zip(start.sources.as_ref());
-        let mirror_feed = mirrors.as_ref().and_then(|(it, sources)| it.mirror_feed(sources));
-        let view_snapshots = pipeline.start_view_snapshots(start);
-        // Before the gateway, so that the first response of `/metrics` and `/readyz` covers the report.
-        let reporter = start_reporter(start, &pipeline)?;
-        let client_gateway = start_client_gateway(start, &pipeline, port.zip(gateway))?;
-        if let Some(gateway) = &client_gateway {
-            view_snapshots.set_view_thread(gateway.view_thread.clone());
-        }
-        // These start in the order in which they are listed.
-        Ok(ControlFlow::Continue(Server {
-            view_snapshots,
-            client_gateway,
-            itch_publisher: itch.map(|itch| itch.start(start, &pipeline)).transpose()?,
-            feed_adapter: feed.map(|it| it.start(mirror_feed)).transpose()?,
-            mirrors: mirrors.map(|(it, sources)| it.start(sources)).transpose()?,
-            fanout: start_fanout(start, &pipeline)?,
-            reporter,
-            backlog_watch: BacklogWatch::new(
-                start.data(),
-                &pipeline.readers,
-                Arc::clone(&pipeline.run.backlog_warning),
-            ),
-            run: pipeline.run,
-            running: pipeline.running,
-            standby_links: pipeline.standby_links,
-            supervisor,
-            pending_changes,
-            configuration_watch,
-            is_new_demo,
-        }))
-    }
-
     pub(super) fn announce(&self, start: &Startup<'_>) -> Result<()> {
         if start.args.account.hedge_mode
             && !self.run.is_standby
@@ -328,7 +263,7 @@ impl Server {
             drop(self.standby_links);
         }
         // Only a log that is complete on disk lets the next start continue the session.
-        if let Some(itch) = self.itch_publisher.filter(|_| drained.is_ok()) {
+        if let Some(itch) = self.market_data_publisher.itch.filter(|_| drained.is_ok()) {
             itch.finish();
         }
         gateway.iter().try_for_each(|apis| apis.gateway.final_views().map(drop))?;
@@ -359,7 +294,7 @@ impl Server {
         if let Err(error) = saved {
             warn!("{error:#}");
         }
-        let fanout = self.fanout.is_none_or(Fanout::stop);
+        let fanout = self.market_data_publisher.fanout.is_none_or(Fanout::stop);
         // The fan-out and the report read the log, so they must stop before the node closes.
         let report = self.reporter.map_or(Ok(()), RunningReport::finish);
         drop(gateway);
@@ -374,7 +309,7 @@ impl Server {
 }
 
 /// A full disk must not prevent the start, at which orders can be canceled.
-fn record_start(start: &Startup<'_>, run: &RunState, is_fenced: bool) {
+pub(super) fn record_start(start: &Startup<'_>, run: &RunState, is_fenced: bool) {
     let record = StartRecord {
         config: start.args.settings.config.as_ref().and_then(|file| file.canonicalize().ok()),
         is_fenced,
@@ -385,31 +320,6 @@ fn record_start(start: &Startup<'_>, run: &RunState, is_fenced: bool) {
     if let Err(error) = record.write(&store::Disk, start.data()) {
         warn!("{error:#}");
     }
-}
-
-/// The gateway also publishes market data to its clients.
-fn start_client_gateway(
-    start: &Startup<'_>,
-    pipeline: &Pipeline,
-    parts: Option<(Port, JoinedGateway)>,
-) -> Result<Option<GatewayThread>> {
-    let Some((port, joined)) = parts else { return Ok(None) };
-    GatewayThread::open(start, &pipeline.run, port, joined, &pipeline.sealer).map(Some)
-}
-
-fn start_fanout(start: &Startup<'_>, pipeline: &Pipeline) -> Result<Option<Fanout>> {
-    let Pipeline { readers, running, host, fanout_metrics, .. } = pipeline;
-    let Some((options, metrics)) = start.fanout.clone().zip(fanout_metrics.clone()) else {
-        return Ok(None);
-    };
-    let handles = (readers.named("fan-out"), running.handle(), Arc::clone(host));
-    publishing::start(&start.config.local, options, handles, metrics).map(Some)
-}
-
-fn start_reporter(start: &Startup<'_>, pipeline: &Pipeline) -> Result<Option<RunningReport>> {
-    let Pipeline { run, readers, .. } = pipeline;
-    let failure = Arc::clone(&run.report_failure);
-    RunningReport::start(start.data(), readers, &start.config.local.report, run.is_standby, failure)
 }
 
 /// Whether the stop gives the clients notice, and ends with a snapshot.
