@@ -24,6 +24,9 @@ const ONLY_IN: &[(&str, &str)] = &[
         "outcry exchange config xtask bus colo cli-support demo-flags node inspect bot-runner certify drill workload recordings mirror itch simulation soak backtest doctor manual core-tests marketdata-tests isolation markets live-feed feed-tools",
     ),
 ];
+/// The crates that make up a running exchange, and the tools that none of them may use, even through other crates.
+const EXCHANGE: &[&str] = &["exchange", "markets"];
+const BOT_TOOLS: &[&str] = &["backtest", "certify", "drill", "bot-runner", "isolation"];
 /// The third-party packages that a crate outside of `tests/` may have as dev-dependencies.
 const DEV_ONLY: &[&str] = &["loom", "tempfile", "async-nats"];
 
@@ -65,6 +68,7 @@ pub(crate) fn violations(root: &Path) -> Vec<String> {
     let stale = ROWS.iter().filter(|row| crates.iter().all(|each| each.path != row.folder));
     found.extend(stale.map(|row| format!("{}: has a row and is no member", row.folder)));
     found.extend(engine_closure(&crates));
+    found.extend(bot_tools_in_exchange(&crates));
     found
 }
 
@@ -226,6 +230,24 @@ fn engine_closure(crates: &[Crate]) -> Vec<String> {
     found
 }
 
+fn bot_tools_in_exchange(crates: &[Crate]) -> Vec<String> {
+    let mut found = Vec::new();
+    let mut seen = BTreeSet::from_iter(EXCHANGE.iter().copied());
+    let mut open = EXCHANGE.to_vec();
+    while let Some(name) = open.pop() {
+        let Some(each) = crates.iter().find(|each| each.package == name) else { continue };
+        for dependency in each.dependencies.iter().filter(|used| used.kind != Kind::Dev) {
+            let used = dependency.name.as_str();
+            if BOT_TOOLS.contains(&used) {
+                found.push(format!("{}: `{used}` would become a part of the exchange", each.path));
+            } else if seen.insert(used) {
+                open.push(used);
+            }
+        }
+    }
+    found
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -325,6 +347,20 @@ mod tests {
             "[dependencies]\ntokio = { version = \"1\", default-features = false }",
             &["engine: `tokio` would become a part of the engine"],
         );
+    }
+
+    #[test]
+    fn the_exchange_uses_no_tool_that_tests_bots_even_through_another_crate() {
+        let read = |package: &str, used: &str| {
+            let manifest = format!("package.name = '{package}'\ndependencies.{used}.path = 'a'");
+            read_crate(package, &manifest.parse().unwrap(), &Table::new()).unwrap()
+        };
+        let direct = [read("markets", "bot-runner"), read("outcry", "drill")];
+        let expected = "markets: `bot-runner` would become a part of the exchange";
+        assert_eq!(bot_tools_in_exchange(&direct), [expected]);
+        let indirect = [read("exchange", "config"), read("config", "certify")];
+        let expected = "config: `certify` would become a part of the exchange";
+        assert_eq!(bot_tools_in_exchange(&indirect), [expected]);
     }
 
     #[test]
