@@ -123,7 +123,8 @@ fn has_word(line: &str, word: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use std::process::Command;
+    use std::fs;
+    use std::path::Path;
 
     use super::*;
 
@@ -188,14 +189,46 @@ mod tests {
 
     #[test]
     fn every_page_that_the_source_code_cites_is_there() {
-        let citation =
-            "(outcry docs |docs/)(start|guides|concepts|operate|reference)/[a-z-]+(\\.toml)?";
-        let mut grep = Command::new("git");
-        grep.args(["grep", "-ohE", citation, "--", "*.rs"]).current_dir(test_support::root());
-        let cited = String::from_utf8(grep.output().unwrap().stdout).unwrap();
-        assert!(cited.lines().count() > 10, "{cited}");
-        for line in cited.lines() {
-            assert!(find(line.trim_start_matches("outcry docs ")).is_ok(), "{line}");
+        let mut cited = Vec::new();
+        collect_citations(test_support::root(), &mut cited);
+        assert!(cited.len() > 10, "{cited:?}");
+        for page in &cited {
+            assert!(find(page).is_ok(), "{page}");
         }
+    }
+
+    /// Searches the Rust files below a folder, except in hidden folders and in those that tools have filled.
+    fn collect_citations(folder: &Path, cited: &mut Vec<String>) {
+        for entry in fs::read_dir(folder).unwrap() {
+            let entry = entry.unwrap();
+            let name = entry.file_name().to_string_lossy().into_owned();
+            if name.starts_with('.') || ["target", "node_modules"].contains(&name.as_str()) {
+                continue;
+            }
+            if entry.file_type().unwrap().is_dir() {
+                collect_citations(&entry.path(), cited);
+            } else if name.ends_with(".rs") {
+                cited.extend(citations(&fs::read_to_string(entry.path()).unwrap()));
+            }
+        }
+    }
+
+    /// The pages that a text names by their command or by their path.
+    fn citations(text: &str) -> Vec<String> {
+        let mut pages = Vec::new();
+        for (prefix, kept) in [("outcry docs ", ""), ("docs/", "docs/")] {
+            for section in ["start", "guides", "concepts", "operate", "reference"] {
+                for rest in text.split(&format!("{prefix}{section}/")).skip(1) {
+                    let after =
+                        rest.trim_start_matches(|c: char| c.is_ascii_lowercase() || c == '-');
+                    let name = &rest[..rest.len() - after.len()];
+                    let extension = if after.starts_with(".toml") { ".toml" } else { "" };
+                    if !name.is_empty() {
+                        pages.push(format!("{kept}{section}/{name}{extension}"));
+                    }
+                }
+            }
+        }
+        pages
     }
 }
