@@ -33,10 +33,8 @@ mod tests {
     use crate::sqlite::Sqlite;
 
     #[test]
+    #[cfg(all(target_os = "linux", target_pointer_width = "64"))]
     fn a_large_transaction_reaches_the_disk_in_steps() {
-        if paced_write::replacement().is_none() {
-            return test_support::skip("writeback", "it needs Linux");
-        }
         let folder = tempfile::tempdir().unwrap();
         let sqlite = Sqlite::open(&folder.path().join("report.db")).unwrap();
         let create = format!("CREATE TABLE large AS SELECT randomblob({})", 5 * STEP_BYTES);
