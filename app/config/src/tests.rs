@@ -660,17 +660,3 @@ fn imported_instruments_are_read_back_from_their_tables() {
     let exchange = Exchange::started(&to_toml(&imported.instruments));
     assert_eq!(exchange.state.instruments.len(), imported.instruments.len());
 }
-
-#[test]
-fn the_captured_instruments_enter_a_log() {
-    let name = "binance-cryptofeed/binance_exchangeInfo_20211012.json.gz";
-    let Some(path) = test_support::recording(name) else { return };
-    let imported = crate::import::import(&path).unwrap().instruments;
-    let tables = to_toml(&imported);
-    let config = parse(&tables, "instruments.toml").unwrap();
-    let read: Vec<_> = config.venue.instruments.iter().map(|it| it.definition).collect();
-    assert!(read == imported);
-    let exchange = Exchange::started(&tables);
-    assert_eq!(exchange.state.instruments.len(), 1_695);
-    assert!(exchange.plan(&tables).unwrap().is_empty());
-}

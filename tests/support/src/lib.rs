@@ -1,6 +1,7 @@
 //! Helpers for the tests and benchmarks of all crates: paths in the repository, recordings, skips, seeds
 //! and waiting.
 
+pub mod exchange_info;
 pub mod fake_venue;
 pub mod nats;
 pub mod wait;

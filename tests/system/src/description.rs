@@ -6,10 +6,11 @@ use binance_api::endpoint::{Endpoint, Handler, Security};
 use binance_api::request;
 use binance_streams::Name;
 use gateway::description::{asyncapi, openapi};
+use harness::pages::read;
 use methods::{Method, Route};
 use serde_json::{Map, Value};
 
-use crate::manual::{admin_routes, read};
+use crate::manual::admin_routes;
 
 const VERBS: [&str; 4] = ["get", "post", "put", "delete"];
 /// A route that is not in any route table.

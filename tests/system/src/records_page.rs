@@ -3,11 +3,10 @@
 use std::collections::BTreeMap;
 
 use engine::Engine;
+use harness::pages::read;
 use protocol::layout::Layout;
 use protocol::record::RecordLayout;
 use protocol::{Command, Event, FeedEvent};
-
-use crate::manual::read;
 
 const PAGE: &str = "common/protocol/RECORDS.md";
 /// Everything from this heading on is generated.

@@ -2,11 +2,9 @@
 
 use std::fmt::Write;
 
+use harness::pages::read;
 use history::tables::{Column, Kind, TABLES, Table};
-
 use test_support::root;
-
-use crate::manual::read;
 
 const TABLES_BEGIN: &str = "\n## Tables\n\n";
 

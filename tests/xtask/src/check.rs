@@ -5,6 +5,7 @@ use crate::cargo::{call, cargo, output};
 use crate::coverage::Coverage;
 use crate::crates::{CORE_TESTS, Row};
 use crate::files::tree;
+use crate::testing::SYSTEM_TARGETS;
 use crate::{dependencies, testing, tidy};
 use anyhow::{Context, Result, anyhow, ensure};
 use serde_json::Value;
@@ -13,7 +14,8 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Instant;
 
-const SYSTEM_TARGET: &str = "system";
+/// The variable in which cargo gives the system tests the path of the program.
+const PROGRAM_VARIABLE: &str = "CARGO_BIN_EXE_outcry";
 
 /// A program of tests that cargo has built.
 struct TestProgram {
@@ -22,6 +24,8 @@ struct TestProgram {
     /// The folder of its package, in which cargo would run it.
     folder: PathBuf,
     executable: PathBuf,
+    /// The path of `outcry`, which the system tests start.
+    outcry: PathBuf,
 }
 
 /// `since`: a commit. Without it the uncommitted changes count, or the last commit if there are none.
@@ -70,38 +74,48 @@ fn changed_files(root: &Path, since: &str) -> Result<Vec<String>> {
 
 fn build_tests(root: &Path) -> Result<Vec<TestProgram>> {
     let arguments = ["test", "--no-run", "--message-format=json-render-diagnostics"];
-    let messages = output(cargo(root).args(arguments).arg("--workspace"))?;
+    // `--tests` leaves out a target with `test = false`.
+    let targets = ["--workspace", "--tests", "--test=extended"];
+    let mut messages = Vec::new();
+    for line in output(cargo(root).args(arguments).args(targets))?.lines() {
+        messages.push(serde_json::from_str::<Value>(line).context("a message of cargo")?);
+    }
+    let is_test = |message: &&Value| message["profile"]["test"] == true;
+    let outcry = messages
+        .iter()
+        .filter(|message| !is_test(message) && message["target"]["name"] == "outcry")
+        .find_map(|message| message["executable"].as_str())
+        .context("cargo has not built outcry")?;
     let mut programs = Vec::new();
-    for line in messages.lines() {
-        let message: Value = serde_json::from_str(line).context("a message of cargo")?;
-        if message["profile"]["test"] == true {
-            programs.push(TestProgram::of(root, &message).context(format!("cargo said {line}"))?);
-        }
+    for message in messages.iter().filter(is_test) {
+        let program = TestProgram::of(root, message, Path::new(outcry));
+        programs.push(program.with_context(|| format!("cargo said {message}"))?);
     }
     programs.sort_by_key(|program| (program.is_selected_by_module(), program.package));
     Ok(programs)
 }
 
 impl TestProgram {
-    fn of(root: &Path, artifact: &Value) -> Option<TestProgram> {
+    fn of(root: &Path, artifact: &Value, outcry: &Path) -> Option<TestProgram> {
         let manifest = Path::new(artifact["manifest_path"].as_str()?);
         Some(TestProgram {
             package: Row::of_file(manifest.strip_prefix(root).ok()?.to_str()?)?.package,
             target: artifact["target"]["name"].as_str()?.to_owned(),
             folder: manifest.parent()?.to_owned(),
             executable: artifact["executable"].as_str()?.into(),
+            outcry: outcry.to_owned(),
         })
     }
 
     /// These take minutes, so only some of their modules run, and after the unit tests.
     fn is_selected_by_module(&self) -> bool {
-        self.package == CORE_TESTS || self.target == SYSTEM_TARGET
+        self.package == CORE_TESTS || SYSTEM_TARGETS.contains(&self.target.as_str())
     }
 
     fn command(&self, skip_log: &Path) -> Result<Command> {
         let mut command = Command::new(&self.executable);
         command.current_dir(&self.folder).env("CARGO_MANIFEST_DIR", &self.folder);
-        command.env(testing::SKIP_LOG, skip_log);
+        command.env(PROGRAM_VARIABLE, &self.outcry).env(testing::SKIP_LOG, skip_log);
         testing::set_variables(&mut command)?;
         Ok(command)
     }
@@ -124,7 +138,7 @@ fn run_covering_tests(
     let list = output(program.command(skip_log)?.arg("--list"))?;
     let names = list.lines().filter_map(|line| line.strip_suffix(": test"));
     let selected = Vec::from_iter(names.filter(|name| coverage.has_system_test(name)));
-    // Tidy has checked that each module has tests in one of the two programs.
+    // Tidy has checked that each module has tests in one of these programs.
     if selected.is_empty() {
         return Ok(());
     }

@@ -4,7 +4,10 @@ use crate::crates::{EMBEDDED, ROWS, Row};
 use crate::files::{File, Finding};
 use std::collections::BTreeSet;
 
-const SYSTEM_TEST_SOURCES: [&str; 2] = ["tests/core/src/", "tests/system/src/"];
+const SYSTEM_TEST_SOURCES: [&str; 3] =
+    ["tests/core/src/", "tests/system/src/", "tests/extended/src/"];
+/// The crate of helpers that the system tests share.
+const HARNESS: &str = "tests/harness/";
 /// The engine's rules are tested after every change, because that takes only seconds.
 const RULE_TESTS: &str = "rule-tests";
 
@@ -31,6 +34,8 @@ impl Coverage {
                 } else {
                     coverage.changed_helpers.insert(path.clone());
                 }
+            } else if path.starts_with(HARNESS) {
+                coverage.changed_helpers.insert(path.clone());
             } else if let Some(row) = Row::of_file(path) {
                 let users = uses.iter().filter(|(_, used)| used == row.package);
                 coverage.packages.extend(users.map(|(user, _)| user.clone()));
@@ -133,8 +138,10 @@ mod tests {
         assert!(coverage.has_system_test("history::any_test"));
         assert!(!coverage.has_system_test("serve::history::any_test"));
         assert!(coverage_of("tests/core/src/power.rs").has_system_test("power::any_test"));
-        let helper = "tests/core/src/support.rs";
-        assert_eq!(Vec::from_iter(coverage_of(helper).changed_helpers), [helper]);
+        assert!(coverage_of("tests/extended/src/capture.rs").has_system_test("capture::any_test"));
+        for helper in ["tests/core/src/support.rs", "tests/harness/src/child.rs"] {
+            assert_eq!(Vec::from_iter(coverage_of(helper).changed_helpers), [helper]);
+        }
     }
 
     #[test]

@@ -17,11 +17,11 @@ const ENGINE_FEATURES_REJECTED: &[&str] = &["default", "std", "default-hasher", 
 const ONLY_IN: &[(&str, &str)] = &[
     (
         "serde_json",
-        "outcry exchange config gateway-core binance-streams binance-api binance-spot binance-futures gateway-faults gateway feed history sdk bots load top test-support bench fuzz xtask inspect recordings bot-runner certify drill soak pnl backtest sbe json-scan doctor mock-venue core-tests marketdata-tests isolation markets live-feed feed-tools",
+        "outcry exchange config gateway-core binance-streams binance-api binance-spot binance-futures gateway-faults gateway feed history sdk bots load top test-support bench fuzz xtask inspect recordings bot-runner certify drill soak pnl backtest sbe json-scan doctor mock-venue core-tests harness marketdata-tests isolation markets live-feed feed-tools",
     ),
     (
         "anyhow",
-        "outcry exchange config xtask bus colo cli-support demo-flags node inspect bot-runner certify drill workload recordings mirror itch simulation soak backtest doctor manual core-tests marketdata-tests isolation markets live-feed feed-tools",
+        "outcry exchange config xtask bus colo cli-support demo-flags node inspect bot-runner certify drill workload recordings mirror itch simulation soak backtest doctor manual core-tests harness marketdata-tests isolation markets live-feed feed-tools",
     ),
 ];
 /// The crates that make up a running exchange, and the tools that none of them may use, even through other crates.

@@ -7,8 +7,8 @@ use std::path::Path;
 use std::process::Command;
 use std::{fmt, fs};
 
-/// The folder of the system tests, which are a test target of `app`.
-pub(crate) const SYSTEM_TESTS: &str = "tests/system/";
+/// The folders of the system tests, which are test targets of `app`.
+pub(crate) const SYSTEM_TESTS: [&str; 2] = ["tests/system/", "tests/extended/"];
 
 pub(crate) struct File {
     pub(crate) path: String,

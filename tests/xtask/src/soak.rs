@@ -88,7 +88,7 @@ pub(crate) fn run(root: &Path, percent: u64, commands: Option<u64>) -> Result<()
 fn all_cases(root: &Path, seed: u64) -> Result<()> {
     println!("── all tests: OUTCRY_SOAK=1 OUTCRY_SEED={seed}");
     let mut tests = cargo_test(root)?;
-    tests.args(["--workspace", "--no-fail-fast"]);
+    tests.args(["--workspace", "--tests", "--test=extended", "--no-fail-fast"]);
     call(tests.env("OUTCRY_SOAK", "1").env("OUTCRY_SEED", seed.to_string()))
 }
 
@@ -97,7 +97,7 @@ fn tiny_sizes(root: &Path, seed: u64) -> Result<()> {
     const SETTINGS: &str = "server.tiny_sizes=true";
     println!("── system tests: TESTED_SETTINGS={SETTINGS} OUTCRY_SEED={seed}");
     let mut tests = cargo_test(root)?;
-    tests.args(["--workspace", "--test", "system"]);
+    tests.args(["--workspace", "--test", "system", "--test", "extended"]);
     call(tests.env("TESTED_SETTINGS", SETTINGS).env("OUTCRY_SEED", seed.to_string()))
 }
 

@@ -45,9 +45,11 @@ pub(crate) fn unused_dependencies(files: &[File]) -> Vec<Finding> {
         let inner = |path: &str| {
             folders.iter().any(|it| it.len() > folder.len() && path.starts_with(it.as_str()))
         };
-        let is_own = |path: &str| match path.starts_with(SYSTEM_TESTS) {
-            true => folder == "app/",
-            false => path.starts_with(&folder) && !inner(path),
+        let is_own = |path: &str| {
+            if SYSTEM_TESTS.iter().any(|tests| path.starts_with(tests)) {
+                return folder == "app/";
+            }
+            path.starts_with(&folder) && !inner(path)
         };
         let code = files.iter().filter(|it| is_own(&it.path));
         let mut used: BTreeSet<&str> =

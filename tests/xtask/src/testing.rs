@@ -11,6 +11,8 @@ use std::{env, fs, thread};
 
 /// The file to which `.ci/skip` appends what was skipped.
 pub(crate) const SKIP_LOG: &str = "OUTCRY_SKIP_LOG";
+/// The test targets of `outcry`. Plain `cargo test` runs only the first.
+pub(crate) const SYSTEM_TARGETS: [&str; 2] = ["system", "extended"];
 /// Many tests wait for a server or a disk, so more of them run at once than there are cores.
 const TESTS_PER_CORE: usize = 2;
 const TEST_THREADS: &str = "RUST_TEST_THREADS";
@@ -102,7 +104,7 @@ fn test_threads() -> Result<usize> {
     }
 }
 
-/// The tests of one crate whose names contain `filter`. For `outcry` these are the system tests.
+/// The tests of one crate whose names contain `filter`. For `outcry` these are the system tests of both targets.
 #[derive(Clone, Copy)]
 pub(crate) struct Selection {
     pub(crate) package: &'static str,
@@ -114,9 +116,14 @@ impl Selection {
     /// alone would call that a success.
     pub(crate) fn run(self, root: &Path, profile: &str, variables: &[(&str, &str)]) -> Result<()> {
         let Selection { package, filter } = self;
-        let target = if package == "outcry" { "--test=system" } else { "--lib" };
-        let arguments = ["-p", package, target, "--profile", profile, filter, "--"];
-        let is_found = lists_a_test(cargo_test(root)?.args(arguments))?;
+        let mut arguments = vec!["-p", package];
+        if package == "outcry" {
+            arguments.extend(SYSTEM_TARGETS.into_iter().flat_map(|target| ["--test", target]));
+        } else {
+            arguments.push("--lib");
+        }
+        arguments.extend(["--profile", profile, filter, "--"]);
+        let is_found = lists_a_test(cargo_test(root)?.args(&arguments))?;
         ensure!(is_found, "no test of `{package}` has `{filter}` in its name");
         call(cargo_test(root)?.args(arguments).arg("--nocapture").envs(variables.iter().copied()))
     }

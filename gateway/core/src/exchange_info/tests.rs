@@ -1,9 +1,8 @@
 use super::*;
 use crate::json::{Json, TimeUnit};
 use protocol::instrument::flag;
-use protocol::number::parse_decimal;
 use serde_json::Value;
-use std::io::Read;
+use test_support::exchange_info::check_round_trip;
 
 const CURRENT: &str = include_str!("current.json");
 
@@ -20,76 +19,6 @@ const OLD: &str = r#"{"symbols": [{"symbol": "ETHBTC", "status": "TRADING", "bas
 
 fn of(text: &str) -> ImportReport {
     import_bytes("x.json", text.as_bytes()).unwrap()
-}
-
-/// Compares as exchangeInfo means it: decimal strings by value, everything else exactly.
-fn is_same(left: &Value, right: &Value) -> bool {
-    match (left, right) {
-        (Value::String(left), Value::String(right)) => {
-            let (a, b) = (parse_decimal(left), parse_decimal(right));
-            left == right || a.is_ok() && a == b
-        }
-        (Value::Object(left), Value::Object(right)) => {
-            left.len() == right.len()
-                && left
-                    .iter()
-                    .all(|(name, value)| right.get(name).is_some_and(|other| is_same(value, other)))
-        }
-        _ => left == right,
-    }
-}
-
-/// Checks that the output has what the input had: each filter once, in any order.
-fn check_round_trip(sent: &Value, back: &Value) {
-    let symbol = &sent["symbol"];
-    let (filters, back_filters) = (sent["filters"].as_array(), back["filters"].as_array());
-    let (filters, back_filters) = (filters.unwrap(), back_filters.unwrap());
-    assert_eq!(filters.len(), back_filters.len(), "{symbol}");
-    for filter in filters {
-        let same = back_filters.iter().filter(|other| is_same(filter, other)).count();
-        assert_eq!(same, 1, "{symbol}: {filter} in {back_filters:?}");
-    }
-    for (name, value) in sent.as_object().unwrap() {
-        let apart = ["filters", "permissions", "permissionSets", "nextField", "orderTypes"];
-        if !apart.contains(&name.as_str()) && !name.starts_with("allowedSelf") {
-            assert_eq!(value, &back[name], "{symbol}: {name}");
-        }
-    }
-}
-
-#[test]
-fn the_captured_response_is_imported_completely_and_round_trips() {
-    let name = "binance-cryptofeed/binance_exchangeInfo_20211012.json.gz";
-    let Some(path) = test_support::recording(name) else { return };
-    let mut bytes = Vec::new();
-    let packed = std::fs::File::open(&path).unwrap();
-    flate2::read::GzDecoder::new(packed).read_to_end(&mut bytes).unwrap();
-    let imported = import_bytes("captured.json", &bytes).unwrap();
-    let report = "1695 instruments imported, 0 refused\n";
-    assert_eq!(imported.to_string(), report);
-
-    let sent: Value = serde_json::from_slice(&bytes).unwrap();
-    let back = to_json(&imported.instruments);
-    let sent = sent["symbols"].as_array().unwrap();
-    assert_eq!(sent.len(), back.as_array().unwrap().len());
-    for (sent, back) in sent.iter().zip(back.as_array().unwrap()) {
-        check_round_trip(sent, back);
-        assert_eq!(sent["permissions"], back["permissionSets"][0]);
-        assert_eq!(sent["orderTypes"], back["orderTypes"]);
-        let filter_types = |symbol: &Value| {
-            Vec::from_iter(
-                symbol["filters"]
-                    .as_array()
-                    .unwrap()
-                    .iter()
-                    .map(|filter| filter["filterType"].clone()),
-            )
-        };
-        assert_eq!(filter_types(sent), filter_types(back), "{}", sent["symbol"]);
-    }
-
-    let again = import_bytes("again", serde_json::json!({"symbols": back}).to_string().as_bytes());
-    assert_eq!(again.unwrap().instruments, imported.instruments);
 }
 
 #[test]

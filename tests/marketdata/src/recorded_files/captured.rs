@@ -19,16 +19,3 @@ fn parts_of_a_capture_play_by_time_under_the_given_name_up_to_their_damage() {
     assert_eq!(good, all);
     has(&error, "part11");
 }
-
-#[test]
-fn real_captures_are_recognized_in_their_folders_and_converted_exactly() {
-    for name in ["bitget-cryptofeed", "bitstamp-l3", "cme-mbo"] {
-        let Some(folder) = test_support::recording(name) else { continue };
-        let capture = Fixture { paths: vec![folder], ..given("unused", "") };
-        let compact = given("a", capture.converted());
-        let [capture, compact] = [&capture, &compact].map(Fixture::open);
-        assert_eq!(capture.listings(), compact.listings());
-        let all = |it: Recording| it.updates(Stamp(0)).unwrap().map(Result::unwrap);
-        assert!(all(capture).eq(all(compact)));
-    }
-}

@@ -3,11 +3,12 @@
 use std::fs;
 
 use clap::Parser;
+use harness::pages::{blocks, fits, read};
 use outcry::cli::{Cli, Command};
 use outcry::which_exchange::Purpose;
 
 use super::{ExplainOptions, explain};
-use crate::manual::{blocks, command_line, fits, read};
+use crate::manual::command_line;
 
 #[test]
 fn the_page_shows_what_its_examples_say() {

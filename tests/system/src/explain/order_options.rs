@@ -10,7 +10,14 @@ use story::Step;
 use super::{NOBODY, VENUE, Writer, check};
 
 /// A venue that allows everything, and commands that the story language cannot express.
-impl Writer {
+trait OrderOptions {
+    fn with_everything() -> Writer;
+    fn request(&mut self, line: &str) -> OrderRequest;
+    fn send_with(&mut self, line: &str, terms: OrderTerms);
+    fn send_list(&mut self, kind: OrderListKind, lines: &[&str]);
+}
+
+impl OrderOptions for Writer {
     fn with_everything() -> Writer {
         let mut writer = Writer::begun();
         let name = |text: &str| Text::new(text).unwrap();

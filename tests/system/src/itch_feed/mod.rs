@@ -1,16 +1,13 @@
 //! Tests of the ITCH messages against the engine, without sockets.
 
-mod audit;
 mod generated_stocks;
 
 use engine::Engine;
 use exchange::snapshot_state::translator_of;
+use harness::itch_audit::{Audit, translate};
 use itch::Translator;
 use protocol::{Event, SECOND_NS, Sequence, Sequenced};
 use random_log::{RandomLog, Shape};
-
-pub(crate) use audit::Audit;
-use audit::translate;
 
 /// Beside the audited translator run one that is saved and loaded again and again, and one that begins at a
 /// snapshot of the engine on each day.

@@ -1,12 +1,12 @@
 //! Numbers that do not fit into ITCH's 32 bits, and changes of a symbol's scale. The exchange compares the
 //! ITCH book with the engine's after each command.
 
+use harness::order_stream::Follower;
 use protocol::mirror::MirrorPolicy;
 use protocol::random::Random;
 use protocol::{Quantity, SCALE, Side};
 
 use super::exchange::Exchange;
-use crate::order_stream::Follower;
 
 fn after(lines: &[&str]) -> Exchange {
     let mut exchange =

@@ -1,13 +1,14 @@
 //! The books from the stream `@orders` and from ITCH equal the engine's in mirrors and on synthetic books.
 
+use harness::mirror::comparison::policies;
+use harness::order_stream::Follower;
 use protocol::mirror::MirrorPolicy;
 use protocol::random::Random;
 use protocol::{Quantity, SCALE};
 
 use super::exchange::Exchange;
-use super::policies::{policies, random_steps};
+use super::policies::random_steps;
 use super::synthetic::{PLAYS, random_order};
-use crate::order_stream::Follower;
 
 #[track_caller]
 fn assert_seen(exchange: &Exchange, kinds: &[&str]) {

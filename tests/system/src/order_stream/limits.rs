@@ -1,12 +1,11 @@
 //! Tests of large commands, of a subscription in the middle of a command, and of a wrong book.
 
 use engine::{Engine, RULES_VERSION};
+use harness::order_stream::follower::{Gateway, messages};
+use harness::order_stream::local_book::{Gap, LocalBook, number};
 use protocol::event::{BookChanged, OrderAccepted};
 use protocol::{Event, InstrumentId, OrderId, Sequenced, Side, Stamp};
 use story::{SlotTracker, StoryParser};
-
-use super::follower::{Gateway, messages};
-use super::local_book::{Gap, LocalBook, number};
 
 /// An engine with the symbol XY, and a gateway that follows it.
 struct Venue {

@@ -1,16 +1,12 @@
 //! Tests of the stream `<symbol>@orders` and its snapshot against the engine, without sockets.
 
-mod follower;
 mod limits;
-mod local_book;
 
 use engine::Engine;
+use harness::order_stream::Follower;
 use marketdata::orders::OrderBooks;
 use protocol::{Event, Sequence, Sequenced};
 use random_log::{RandomLog, Shape};
-
-pub(crate) use follower::{Follower, displayed};
-pub(crate) use local_book::{Gap, LocalBook};
 
 #[test]
 fn the_book_from_the_messages_equals_the_engines_in_random_markets() {

@@ -2,6 +2,9 @@
 
 use std::fs;
 
+use harness::cluster::{
+    cluster_status, copy_key, is_ready, leader, peer_addresses, setting, start_all, three,
+};
 use outcry::{admin, copies};
 use sdk::ReservedPort;
 use serde_json::{Value, json};
@@ -9,9 +12,6 @@ use test_support::until;
 
 use super::api::{Trader, rows};
 use super::child::{Server, Setting, output};
-use super::cluster::{
-    cluster_status, copy_key, is_ready, leader, peer_addresses, setting, start_all, three,
-};
 use super::http::Http;
 
 fn status(setting: &Setting, server: &Server) -> String {
@@ -147,7 +147,7 @@ fn only_a_cluster_that_was_begun_with_encryption_requires_it() {
             Some(policy) => setting.set("cluster.encryption", policy),
             None => setting,
         });
-        super::cluster::begin(&earlier);
+        harness::cluster::begin(&earlier);
         let servers = start_all(&earlier);
         until("three votes", || servers.iter().all(is_ready));
         servers.into_iter().for_each(Server::stop);

@@ -4,13 +4,13 @@
 use std::collections::BTreeMap;
 use std::fs;
 
+use harness::cluster::three;
 use protocol::SCALE;
 use protocol::random::Random;
 use serde_json::{Value, json};
 
 use super::api::{logon_parameters, now_ms, rows, units};
 use super::child::{Server, Setting};
-use super::cluster::three;
 use super::socket::Socket;
 
 const SYMBOLS: [&str; 5] = ["AUSD", "BUSD", "CUSD", "DUSD", "EUSD"];

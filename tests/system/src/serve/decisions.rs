@@ -4,6 +4,7 @@
 use std::path::Path;
 
 use core_tests::support::{attach, fused, on_disk};
+use harness::cluster::{ELECTION_TIMEOUT_MS, begin, is_ready, peer_addresses, start_all};
 use node::seal::Sealer;
 use node::venue::{VenueState, set_up};
 use node::{Node, RunningNode};
@@ -17,7 +18,6 @@ use test_support::until;
 
 use super::api::{Trader, rows};
 use super::child::{Server, Setting, output};
-use super::cluster::{ELECTION_TIMEOUT_MS, begin, is_ready, peer_addresses, start_all};
 use super::http::Http;
 
 const VENUE: &str = r#"

@@ -3,13 +3,13 @@
 use std::fs;
 
 use bus::{NodeFile, Readers, runtime_folder};
+use harness::cluster::{is_ready, start_all, three};
 use serde_json::json;
 use store::{CursorKind, CursorsReader, Disk};
 use test_support::until;
 
 use super::api::rows;
 use super::child::{Server, Setting};
-use super::cluster::{is_ready, start_all, three};
 
 const SYMBOL: &str = "LTCUSDT";
 

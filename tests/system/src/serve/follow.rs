@@ -3,6 +3,7 @@
 use std::fs;
 
 use colo::{EventFollower, Followed};
+use harness::cluster::three;
 use protocol::event::Trade;
 use protocol::{Price, Sequence};
 use serde_json::Value;
@@ -10,7 +11,6 @@ use store::{LogKind, ReadFrom};
 use test_support::until;
 
 use super::child::{Process, Server, Setting, command};
-use super::cluster::three;
 
 /// A follower, and what it has delivered.
 struct Reader {

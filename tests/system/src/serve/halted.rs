@@ -1,13 +1,13 @@
 //! Tests a command that makes the engine panic. There must be no crash loop, and after the operator skips the
 //! command every node must continue.
 
+use harness::cluster::{is_ready, three};
 use outcry::admin;
 use sdk::Credentials;
 use test_support::until;
 
 use super::api::{Trader, rows};
 use super::child::{POISON, Process, Server, Setting, output};
-use super::cluster::{is_ready, three};
 use super::http::{Http, rest};
 
 /// Places one good order, and then the one that crashes the server.

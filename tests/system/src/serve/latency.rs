@@ -1,11 +1,11 @@
 //! Tests of the latency that the exchange reports: to operators, to an account, in streams and in metrics.
 
+use harness::cluster::{begin, is_ready, leader, peer_addresses, setting};
 use serde_json::{Value, json};
 use test_support::until;
 
 use super::api::{Trader, now_ms};
 use super::child::{Server, Setting};
-use super::cluster::{begin, is_ready, leader, peer_addresses, setting};
 use super::events::Events;
 use super::http::Http;
 use super::socket::Socket;

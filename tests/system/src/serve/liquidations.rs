@@ -2,6 +2,7 @@
 
 use std::thread;
 
+use harness::cluster::{leader, three};
 use node::offline::Folder;
 use protocol::{Amount, Text};
 use serde_json::{Value, json};
@@ -9,7 +10,6 @@ use test_support::until;
 
 use super::api::rows;
 use super::child::{Server, Setting};
-use super::cluster::{leader, three};
 
 const ACCOUNTS: usize = 1_000;
 const CLIENTS: usize = 10;

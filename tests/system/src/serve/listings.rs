@@ -1,12 +1,12 @@
 //! Tests of the admin routes that change filters and fees and delist symbols, and of a stopped symbol's market
 //! data.
 
+use harness::cluster::three;
 use serde_json::{Value, json};
 use test_support::until;
 
 use super::api::{now_ms, rows};
 use super::child::{Server, Setting};
-use super::cluster::three;
 use super::http::Http;
 
 const NOTHING: &Value = &Value::Null;

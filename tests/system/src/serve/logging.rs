@@ -6,7 +6,7 @@ use std::process::Command;
 use serde_json::Value;
 use test_support::TIMEOUT;
 
-use super::child::PROGRAM;
+use super::child::program;
 
 /// Short enough to cause a warning.
 const TOKEN: &str = "hunter2";
@@ -19,7 +19,7 @@ fn serve(format: &str, rust_log: &str) -> (String, String) {
     // The shell separates standard output from the log.
     let mut command = Command::new("/bin/sh");
     command
-        .args(["-c", r#"exec "$@" > out"#, "sh", PROGRAM])
+        .args(["-c", r#"exec "$@" > out"#, "sh", program()])
         .args(["serve", "--listen", "127.0.0.1:0", "--data", "data"])
         .args(["--set", "log.segment_bytes=4194304"])
         .args(["--set", &format!("data.runtime_directory={}", folder.path().display())])

@@ -1,12 +1,11 @@
 //! Tests of `GET /metrics`: the output for Prometheus, and its documentation for operators.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io::Write;
-use std::process::{Command, Stdio};
 
-use super::child::Setting;
-use super::http::{Http, Reply};
-use crate::manual::read;
+use harness::metrics::server_with_activity;
+use harness::pages::read;
+
+use super::http::Http;
 
 /// The type and help of each metric, and its values by name and labels.
 type Metrics = (BTreeMap<String, String>, BTreeMap<String, String>);
@@ -38,11 +37,7 @@ fn documented() -> BTreeSet<String> {
 #[test]
 fn what_is_counted_is_shown_and_documented() {
     let folder = tempfile::tempdir().unwrap();
-    let server = Setting::quiet(folder.path(), "").set("tls.mode", "both").start();
-    let (mut buyer, mut seller) = (server.trader("demo-a"), server.trader("demo-b"));
-    seller.limit("LTCUSDT", "SELL", "1", "90").ok();
-    buyer.limit("LTCUSDT", "BUY", "1", "90").ok();
-    buyer.limit("LTCUSDT", "BUY", "1000000", "90").rejection();
+    let server = server_with_activity(folder.path());
     let mut http = Http::new(&server.http);
     let reply = http.get("/metrics");
     assert_eq!(reply.header("content-type"), Some("text/plain; version=0.0.4; charset=utf-8"));
@@ -72,7 +67,6 @@ fn what_is_counted_is_shown_and_documented() {
         elsewhere.iter().any(|it| name.starts_with(it))
     };
     assert_eq!(absent.filter(|name| !is_elsewhere(name)).count(), 0, "{shown:?}");
-    check_with_promtool(&reply);
     let open = http.request("GET", "/metrics", &[("Accept", "application/openmetrics-text")], "");
     assert!(open.header("content-type").unwrap().starts_with("application/openmetrics-text"));
     assert!(open.text.ends_with("# EOF\n"));
@@ -94,16 +88,4 @@ fn alerts_and_the_dashboard_query_only_metrics_that_exist() {
         let unknown: Vec<_> = words.map(part).filter(|it| !documented.contains(it)).collect();
         assert!(unknown.is_empty(), "{file}: {unknown:?}");
     }
-}
-
-/// Validates the output with promtool, if it is installed.
-fn check_with_promtool(reply: &Reply) {
-    let mut promtool = Command::new("promtool");
-    let checking = promtool.args(["check", "metrics"]).stdin(Stdio::piped()).spawn();
-    let Ok(mut checking) = checking else {
-        test_support::skip("promtool", "it is not on PATH");
-        return;
-    };
-    checking.stdin.take().unwrap().write_all(reply.text.as_bytes()).unwrap();
-    assert!(checking.wait().unwrap().success());
 }

@@ -1,17 +1,15 @@
 //! Black-box tests of `outcry serve`, which runs in its own process and is reached only over sockets.
 //!
 //! Each test starts its server on a free port in its own folder, so tests and entire suites can run in
-//! parallel. The processes of a test end with it ([`child`]).
+//! parallel. The processes of a test end with it ([`harness::child`]).
 
 mod admin;
 mod advice;
-mod api;
 mod backtest;
 mod behind;
 mod bnb;
 mod bot_quirks;
 mod checkpoints;
-mod child;
 mod cluster;
 mod cluster_faults;
 mod consistent_queries;
@@ -23,7 +21,6 @@ mod demo_history;
 mod depth;
 mod durability;
 mod events;
-mod fanout;
 mod feed_live;
 mod feeds;
 mod fix_binance;
@@ -41,10 +38,8 @@ mod generated_reads;
 mod halted;
 mod history;
 mod history_files;
-mod http;
 mod idempotency;
 mod injected;
-mod itch_feed;
 mod killed;
 mod latency;
 mod limits;
@@ -56,7 +51,6 @@ mod load;
 mod log_time;
 mod logging;
 mod low_latency;
-mod manual;
 mod markets;
 mod metrics;
 mod modes;
@@ -84,11 +78,9 @@ mod sessions;
 mod short_sale_apis;
 mod short_sale_settings;
 mod shutdown;
-mod socket;
 mod sockets;
 mod staleness;
 mod standby;
-mod stock_candles;
 mod stock_edits;
 mod tls;
 mod top;
@@ -96,3 +88,11 @@ mod trading_hours;
 mod under_load;
 mod users;
 mod web_ui;
+mod websocket_bot;
+
+use harness::{api, http, socket};
+
+mod child {
+    pub(super) use harness::child::*;
+    pub(super) const PROGRAM: &str = env!("CARGO_BIN_EXE_outcry");
+}

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use drill::Rule;
+use harness::cluster::{cluster_status, leader, three, three_with_proxies};
 use protocol::{SECOND_NS, Stamp};
 use sdk::Message;
 use serde_json::{Value, json};
@@ -10,7 +11,6 @@ use test_support::until;
 
 use super::api::{Trader, rows};
 use super::child::{Server, read_env};
-use super::cluster::{cluster_status, leader, three, three_with_proxies};
 use super::fix_client::{Client, now};
 use super::socket::Socket;
 

@@ -3,6 +3,7 @@
 use std::fs;
 
 use drill::Rule;
+use harness::cluster::{copy_key, is_ready, start_all, three, three_with_proxies};
 use outcry::copies;
 use sdk::{ReservedPort, Signal};
 use serde_json::json;
@@ -10,7 +11,6 @@ use test_support::until;
 
 use super::api::{Trader, rows};
 use super::child::{Server, Setting, output};
-use super::cluster::{copy_key, is_ready, start_all, three, three_with_proxies};
 use super::http::Http;
 
 const SYMBOL: &str = "LTCUSDT";

@@ -7,6 +7,8 @@ use std::time::Duration;
 
 use bus::DataDir;
 use gateway_core::state::ORDER_BOOKS_UNUSED_MAX;
+use harness::cluster;
+use harness::order_stream::{Gap, LocalBook};
 use marketdata::orders::FIRST_NEW_ID;
 use protocol::Side;
 use serde_json::{Value, json};
@@ -15,11 +17,9 @@ use test_support::until;
 
 use super::api::{now_ms, rows};
 use super::child::{Server, Setting};
-use super::cluster;
 use super::events::Events;
 use super::http::Http;
 use super::socket::Socket;
-use crate::order_stream::{Gap, LocalBook};
 
 const SYMBOL: &str = "LTCUSDT";
 const STREAM: &str = "ltcusdt@orders";

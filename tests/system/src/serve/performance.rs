@@ -1,11 +1,11 @@
 //! Tests of an account's profit and loss in the admin API and in the daily report.
 
+use harness::cluster::three;
+use harness::retention::trade_until_the_first_segment_is_removed;
 use serde_json::{Value, json};
 
 use super::api::units;
-use super::behind::trade_until_the_first_segment_is_removed;
 use super::child::{Server, Setting};
-use super::cluster::three;
 use super::http::{Reply, rest};
 
 const SYMBOL: &str = "LTCUSDT";

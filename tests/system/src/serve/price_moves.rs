@@ -1,8 +1,7 @@
 //! Tests of the admin routes that move a price and fill an order. The packages' tests cover stops and contracts.
 
+use harness::cluster::{leader, three};
 use serde_json::json;
-
-use super::cluster::{leader, three};
 
 #[test]
 fn a_follower_moves_the_price_and_fills_an_order_or_says_why_not() {

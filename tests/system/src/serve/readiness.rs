@@ -1,11 +1,11 @@
 //! Tests of `/readyz`: the problems that it lists, and which of them make the node not ready.
 
+use harness::cluster::{begin, is_ready, peer_addresses, setting};
 use rustix::process::{Pid, Resource, Rlimit, getrlimit, prlimit};
 use serde_json::{Value, json};
 use test_support::until;
 
 use super::child::{Server, Setting, closed_address};
-use super::cluster::{begin, is_ready, peer_addresses, setting};
 use super::http::Http;
 
 fn readiness(server: &Server) -> (u16, Value) {

@@ -3,21 +3,21 @@
 
 use std::fs;
 use std::path::Path;
-use std::process::Command;
 use std::time::Duration;
 
 use clap::Parser;
 use cli_support::Signals;
 use drill::{Links, Rule};
+use harness::cluster::{leader, three_with_proxies};
 use outcry::cli::Cli;
 use rustix::fs::{CWD, Mode, mkfifoat};
 use sdk::ReservedPort;
 use serde_json::json;
 use test_support::until;
+use tls::pem::{self, PemFile};
 
 use super::api::{Trader, logon_parameters, now_ms, rows};
 use super::child::{Process, Server, Setting};
-use super::cluster::{leader, three_with_proxies};
 use super::events::Events;
 use super::fix_client::{Client, value};
 use super::http::Http;
@@ -185,8 +185,9 @@ fn an_order_that_waits_for_its_latency_gets_a_response() {
 /// Gives `demo-a` the key pair of a demo in this folder, for Binance FIX.
 fn add_ed25519_key(server: &mut Server, folder: &Path) {
     let private = super::fix_binance::demo(folder).start().env["PEM_ED"].clone();
-    let public = Command::new("openssl").args(["pkey", "-pubout", "-in", &private]).output();
-    let public = String::from_utf8(public.unwrap().stdout).unwrap();
+    let key = PemFile::read(Path::new(&private)).unwrap().key().unwrap();
+    let signer = tls::provider().key_provider.load_private_key(key).unwrap();
+    let public = pem::encode("PUBLIC KEY", &signer.public_key().unwrap());
     let body = json!({ "publicKey": public, "permissions": ["TRADE", "USER_DATA"] });
     let added = server.admin("POST", "accounts/demo-a/keys", &body).ok();
     server.env.insert("KEY_ED".to_owned(), added["key"].as_str().unwrap().to_owned());

@@ -3,12 +3,12 @@
 use std::time::Instant;
 
 use drill::Rule;
+use harness::cluster::{is_ready, leader, three, three_with_proxies};
 use outcry::copies;
 use serde_json::Value;
 use test_support::until;
 
 use super::child::{Server, command, output};
-use super::cluster::{is_ready, leader, three, three_with_proxies};
 use super::events::Events;
 use super::http::Http;
 use super::socket::Socket;

@@ -3,12 +3,12 @@
 use std::thread;
 
 use gateway_core::calendar::time_text;
+use harness::cluster::{leader, three};
 use serde_json::{Value, json};
 use test_support::until;
 
 use super::api::{Trader, now_ms, rows};
 use super::child::{Server, Setting, output};
-use super::cluster::{leader, three};
 use super::http::Http;
 
 const HOUR_S: u64 = 3_600;

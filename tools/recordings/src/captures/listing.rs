@@ -86,3 +86,27 @@ pub(super) fn found(
     }
     Ok(listings)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_symbol_is_split_before_its_quote_asset() {
+        for pair in [
+            "BTC/USDT",
+            "ETH/BTC",
+            "BTC/BUSD",
+            "BNB/USD",
+            "BNB/BUSD",
+            "USDT/USD",
+            "BTC/TUSD",
+            "1INCH/FDUSD",
+        ] {
+            let (base, quote) = split_symbol(&pair.replace('/', "").to_lowercase()).unwrap();
+            assert_eq!(format!("{base}/{quote}"), pair);
+        }
+        assert_eq!(split_symbol("BTCUSDT_210625"), split_symbol("BTCUSDT"));
+        assert_eq!(["USDT", "AAPL", ""].map(split_symbol), [None, None, None]);
+    }
+}

@@ -3,6 +3,7 @@
 use std::fs;
 use std::path::Path;
 
+use harness::recorded_market::{START, files};
 use serde_json::{Value, json};
 use test_support::until;
 
@@ -12,30 +13,10 @@ use crate::serve::child::{Server, Setting};
 use crate::serve::http::Reply;
 use crate::serve::socket::Socket;
 
-/// 2024-08-08, in milliseconds.
-const START: u64 = 1_723_075_200_000;
-
-/// One minute in Tardis' file format. In each second 1 of the 5 at the best bid is sold, and replaced.
+/// A demo that plays the [`files`].
 pub(in crate::serve) fn market(folder: &Path, more: &[&str]) -> Setting {
     let [book, trades] = files(folder);
     Setting::demo(folder).with(&["--market", &book, &trades]).with(more)
-}
-
-pub(in crate::serve) fn files(folder: &Path) -> [String; 2] {
-    let head = "exchange,symbol,timestamp,local_timestamp";
-    let row =
-        |ms: u64, rest: &str| format!("binance,BTCUSDT,{0},{0},{rest}\n", (START + ms) * 1_000);
-    let mut book = format!("{head},is_snapshot,side,price,amount\n");
-    let mut trades = format!("{head},id,side,price,amount\n");
-    book.extend(["true,bid,100,5", "true,bid,99.5,2.5", "true,ask,101,7"].map(|it| row(0, it)));
-    for ms in (1..=60).map(|second| second * 1_000) {
-        trades += &row(ms, &format!("{ms},sell,100,1"));
-        book += &(row(ms + 10, "false,bid,100,4") + &row(ms + 500, "false,bid,100,5"));
-    }
-    [("book.csv", book), ("trades.csv", trades)].map(|(name, text)| {
-        fs::write(folder.join(name), text).unwrap();
-        folder.join(name).to_str().unwrap().to_owned()
-    })
 }
 
 fn clock(server: &Server, body: &Value) -> Value {

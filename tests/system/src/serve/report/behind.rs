@@ -1,11 +1,7 @@
 //! Tests the warnings about a database that lacks the end of the log.
 
-use std::fs;
-
-use test_support::until;
-
-use crate::serve::child::{Process, Setting, TOKEN, closed_address, with_small_disk};
-use crate::serve::http::{Http, rest};
+use crate::serve::child::{Process, Setting};
+use crate::serve::http::rest;
 
 #[test]
 fn a_query_says_that_its_database_is_behind() {
@@ -40,26 +36,4 @@ fn a_query_says_that_its_database_is_behind() {
     run("second", &["run", "report"]);
     let output = run("current", &query);
     assert!(!output.contains("behind"), "{output}");
-}
-
-#[test]
-fn a_backlog_is_announced_before_it_fills_the_disk() {
-    const WARNING: &str = "the disk is full within 0 h";
-    let folder = tempfile::tempdir().unwrap();
-    let setting = Setting::quiet(folder.path(), "")
-        .set("report.enabled", "true")
-        .set("report.url", &format!("postgres://outcry@{}/outcry", closed_address()));
-    fs::create_dir(setting.data()).unwrap();
-    let Some(mut launcher) = with_small_disk(&setting.data(), 160) else { return };
-    let server = setting.start_with(&mut launcher);
-    let readiness = || Http::new(&server.http).get("/readyz");
-    assert!(!readiness().text.contains(WARNING));
-
-    let env = folder.path().join("load.env");
-    let addresses = format!("BASE_HTTP={}\nBASE_WS={}\n", server.http, server.ws);
-    fs::write(&env, format!("{addresses}ADMIN_TOKEN={TOKEN}\n")).unwrap();
-    let load = ["load", "--env", env.to_str().unwrap(), "--rate", "3000", "--seconds", "180"];
-    let _load = Process::start(&load, &folder.path().join("load"));
-    until("the warning in /readyz", || readiness().text.contains(WARNING));
-    assert!(server.process.output().contains(WARNING), "{}", server.process.output());
 }

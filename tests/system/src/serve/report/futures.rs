@@ -4,70 +4,15 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use clap::Parser;
-use cli_support::Signals;
+use harness::report::futures::{lose_position, open_position};
 use history::Target;
 use history::read::output::OutputFormat;
 use inspect::explain::{ExplainOptions, explain};
 use inspect::state::{StateFilter, state};
-use outcry::arguments::Run;
-use outcry::cli::{Cli, Command};
 use serde_json::{Value, json};
 
-use super::postgres::Postgres;
-use super::tables::{check_equal, check_ledger, target};
-use crate::serve::api::Trader;
-use crate::serve::child::{Server, Setting};
-use crate::serve::http::Reply;
-
-/// Sends `name=value` pairs, separated by spaces, for LTCUSDT.
-fn post(trader: &mut Trader, route: &str, parameters: &str) -> Reply {
-    let pairs = parameters.split(' ').map(|it| it.split_once('=').unwrap());
-    let pairs = Vec::from_iter(pairs.chain([("symbol", "LTCUSDT")]));
-    trader.call("POST", &format!("/fapi/v1/{route}"), &pairs)
-}
-
-fn limit(trader: &mut Trader, parameters: &str) -> Reply {
-    post(trader, "order", &format!("type=LIMIT timeInForce=GTC {parameters}"))
-}
-
-fn set_mark(server: &Server, mark: &str) {
-    server.admin("PUT", "instruments/LTCUSDT.P/prices", &json!({ "mark": mark })).ok();
-}
-
-/// The account `a` has 100 USDT, buys 10 at 100 and pays funding. It leaves a take-profit and a stop open.
-fn open_position(server: &Server) {
-    server.admin("POST", "accounts", &json!({ "name": "a" })).ok();
-    let deposit = json!({ "id": "a", "account": "a", "asset": "USDT.F", "amount": "100" });
-    server.admin("POST", "deposits", &deposit).ok();
-    let (mut a, mut b) = (server.trader("a"), server.trader("demo-b"));
-    limit(&mut a, "side=BUY quantity=30 price=101 newClientOrderId=large").rejection();
-    limit(&mut b, "side=BUY quantity=50000 price=100 newClientOrderId=huge").rejection();
-    limit(&mut b, "side=SELL quantity=10 price=100").ok();
-    limit(&mut a, "side=BUY quantity=10 price=100").ok();
-    server.admin("POST", "instruments/LTCUSDT.P/funding", &json!({ "rate": "0.001" })).ok();
-    limit(&mut a, "side=SELL quantity=12 price=104 reduceOnly=true newClientOrderId=profit").ok();
-    let stop = "algoType=CONDITIONAL type=STOP_MARKET side=SELL quantity=2 reduceOnly=true \
-                triggerPrice=98 workingType=MARK_PRICE clientAlgoId=stop";
-    post(&mut a, "algoOrder", stop).ok();
-}
-
-/// The stop sells 2 at 97. At mark 88.5 the other 8 are liquidated: the book takes 3 at 89, and the insurance
-/// account 5 at the bankruptcy price.
-fn lose_position(server: &Server) {
-    let mut b = server.trader("demo-b");
-    limit(&mut b, "side=BUY quantity=2 price=97").ok();
-    set_mark(server, "98");
-    limit(&mut b, "side=BUY quantity=3 price=89").ok();
-    set_mark(server, "88.5");
-}
-
-pub(super) fn write_report(data: &Path, url: &str) -> Target {
-    let line = ["outcry", "run", "report", "--data", data.to_str().unwrap(), "--database", url];
-    let Command::Run(Run::Report(args)) = Cli::parse_from(line).command else { panic!() };
-    exchange::report::run(&args, &Signals::default()).unwrap();
-    target(url)
-}
+use super::tables::{check_equal, check_ledger, write_report};
+use crate::serve::child::Setting;
 
 /// The rows of a query as CSV, without the heading and without trailing zeros.
 fn query(report: &Target, sql: &str) -> String {
@@ -175,10 +120,4 @@ fn a_futures_position_is_told_alike_by_all_tools_from_its_opening_to_its_liquida
         let day = history::read::newest_day(&whole).unwrap().unwrap();
         check_profit(&history::read::performance(&whole, day, "a", "USDT.F").unwrap().to_json());
     }
-    let Some(postgres) = Postgres::start() else { return };
-    let url = postgres.url();
-    let released = test_support::root().join("reporting/history/schema/postgres-1.sql");
-    let version = "COMMENT ON TABLE progress IS 'outcry report, version 1'";
-    postgres.psql(&url, &(std::fs::read_to_string(released).unwrap() + version));
-    check_equal(&write_report(&data, &url), &whole);
 }

@@ -2,12 +2,12 @@
 
 use std::path::Path;
 
+use harness::cluster::{begin, is_ready, leader, peer_addresses, setting};
 use history::tables::ORDERS;
 use test_support::until;
 
 use super::tables::{check_equal, rows, target};
 use crate::serve::child::{Process, Server, Setting};
-use crate::serve::cluster::{begin, is_ready, leader, peer_addresses, setting};
 use crate::serve::http::rest;
 
 const LEADERS: usize = 3;

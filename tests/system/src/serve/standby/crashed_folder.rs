@@ -1,12 +1,12 @@
 //! Every command that reads a stopped folder, on the leader of a cluster that has crashed and rebooted.
 
+use harness::cluster::{leader, three};
 use sdk::unix_ms;
 use serde_json::json;
 
 use super::trial::{paste, paste_start, printed_command};
 use super::*;
 use crate::serve::child::TOKEN;
-use crate::serve::cluster::{leader, three};
 
 const INCLUDED: &str = "are included, but unconfirmed";
 const LEFT_OUT: &str = "are left out, and may have been acknowledged";

@@ -5,14 +5,14 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::Duration;
 
+use harness::cluster::{cluster_status, is_ready, three};
+use harness::retention::trade_until_the_first_segment_is_removed;
 use outcry::copies;
 use replication::{LinkCredentials, StandbyLink, TlsConfig};
 use sdk::Signal;
 use test_support::TIMEOUT;
 
 use super::*;
-use crate::serve::behind::trade_until_the_first_segment_is_removed;
-use crate::serve::cluster::{cluster_status, is_ready, three};
 
 #[test]
 fn a_standby_serves_reads_with_its_lag_and_rejects_orders() {

@@ -13,87 +13,18 @@ mod trial;
 use std::collections::BTreeSet;
 use std::fs;
 
-use drill::{Links, Rule};
+use drill::Rule;
+use harness::cluster::copy_key;
+use harness::sites::{SYMBOL, Sites, bid, role, site_status, wait_for};
 use sdk::{Credentials, ReservedPort};
 use serde_json::Value;
-use tempfile::TempDir;
 use test_support::until;
 
 use super::api::{Trader, rows};
 use super::child::{Server, Setting, output};
-use super::cluster::copy_key;
 use super::http::Http;
 
-const SYMBOL: &str = "LTCUSDT";
 const UNLIMITED: [&str; 3] = ["TRADE", "USER_DATA", "UNLIMITED"];
-
-/// The folders of some nodes, numbered from 1, and proxies on all links between them.
-struct Sites {
-    links: Links,
-    ports: Vec<ReservedPort>,
-    folder: TempDir,
-}
-
-impl Sites {
-    fn new(count: usize) -> Sites {
-        let ports = Vec::from_iter((0..count).map(|_| ReservedPort::take().unwrap()));
-        let links = Links::open(&Vec::from_iter(ports.iter().map(|port| port.address))).unwrap();
-        Sites { links, ports, folder: tempfile::tempdir().unwrap() }
-    }
-
-    fn listening(&self, node: usize, setting: Setting) -> Setting {
-        setting.set("standby.listen", &self.ports[node - 1].address.to_string())
-    }
-
-    /// A single exchange that listens for standbys.
-    fn setting(&self, node: usize) -> Setting {
-        self.setting_with(node, "")
-    }
-
-    /// The same, with more lines in its file.
-    fn setting_with(&self, node: usize, more: &str) -> Setting {
-        let folder = self.folder.path().join(node.to_string());
-        fs::create_dir_all(&folder).unwrap();
-        self.listening(node, Setting::quiet(&folder, more))
-    }
-
-    fn addresses(&self, node: usize, others: &[usize]) -> Vec<String> {
-        others.iter().map(|other| self.links.proxy_address(node, *other)).collect()
-    }
-
-    fn standby_of(&self, node: usize, others: &[usize]) -> Setting {
-        self.setting(node).set("standby.of", &self.addresses(node, others).join(","))
-    }
-
-    /// Like `standby_of`, and gives the folder the key of the first of them.
-    fn new_standby(&self, node: usize, others: &[usize]) -> Setting {
-        let setting = self.standby_of(node, others);
-        copy_key(&self.setting(others[0]), &setting);
-        setting
-    }
-
-    fn cut(&self, node: usize) {
-        self.links.set(node, Rule::Held, Rule::Held);
-    }
-
-    fn promote(&self, node: usize, server: &Server, force: bool) -> Result<String, String> {
-        let settings = self.setting(node).settings_at(&server.http);
-        output(|out| outcry::standby::promote(&settings, force, out))
-    }
-
-    fn rejoin(&self, node: usize, of: usize) -> Result<String, String> {
-        let data = self.setting(node).data();
-        output(|out| outcry::standby::rejoin(&data, &self.addresses(node, &[of]), out))
-    }
-}
-
-fn site_status(server: &Server) -> Value {
-    server.admin("GET", "standby", &Value::Null).ok()
-}
-
-fn role(server: &Server) -> Value {
-    site_status(server)["role"].take()
-}
 
 #[track_caller]
 fn assert_rejects_orders(server: &Server, key: &Credentials) {
@@ -102,25 +33,11 @@ fn assert_rejects_orders(server: &Server, key: &Credentials) {
 }
 
 #[track_caller]
-fn wait_for(server: &Server, path: &str, text: &str) {
-    until(text, || {
-        let reply = Http::new(&server.http).get(path);
-        if reply.text.contains(text) { Ok(()) } else { Err(reply.text) }
-    });
-}
-
-#[track_caller]
 fn wait_for_state(server: &Server, state: &str) {
     until(state, || {
         let status = site_status(server);
         if status["standbys"][0]["state"] == state { Ok(()) } else { Err(status) }
     });
-}
-
-/// Places a bid that rests, and returns its id.
-#[track_caller]
-fn bid(server: &Server, key: &Credentials) -> u64 {
-    Trader::new(server, key).limit(SYMBOL, "BUY", "1", "90").ok()["orderId"].as_u64().unwrap()
 }
 
 /// The ids of the key's open orders, or the text of the error.

@@ -1,7 +1,8 @@
 //! Switchovers, forced promotions, and the return of the old primary. `outcry drill standby` does them under load.
 
+use harness::cluster::is_ready;
+
 use super::*;
-use crate::serve::cluster::is_ready;
 use crate::serve::fix_client::{Client, value};
 use crate::serve::socket::Socket;
 

@@ -3,10 +3,10 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use harness::retention::{first_segment, trade, trade_until_the_first_segment_is_removed};
 use outcry::copies;
 
 use super::*;
-use crate::serve::behind::{first_segment, trade, trade_until_the_first_segment_is_removed};
 
 const FETCHED: &str = "a snapshot is fetched";
 

@@ -4,18 +4,18 @@ use std::os::unix::fs::symlink;
 use std::path::Path;
 use std::process::Command;
 
+use harness::pages::{blocks, read};
 use sdk::{Process, Signal};
 use test_support::TIMEOUT;
 
 use super::*;
-use crate::manual::{blocks, read};
-use crate::serve::child::{PROGRAM, TOKEN, read_env};
+use crate::serve::child::{TOKEN, program, read_env};
 use crate::serve::http::rest;
 
 /// A shell in this folder, which finds `outcry`.
 fn shell(folder: &Path, line: &str) -> Command {
     if !folder.join("outcry").exists() {
-        symlink(PROGRAM, folder.join("outcry")).unwrap();
+        symlink(program(), folder.join("outcry")).unwrap();
     }
     let path = format!("{}:{}", folder.display(), std::env::var("PATH").unwrap());
     let mut command = Command::new("sh");

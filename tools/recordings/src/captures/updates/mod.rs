@@ -3,8 +3,6 @@
 
 mod feeds;
 mod survey;
-#[cfg(test)]
-mod tests;
 
 use std::path::PathBuf;
 
@@ -54,11 +52,7 @@ pub fn listings_and_end(kind: Kind, paths: &[PathBuf]) -> Result<(Vec<Listing>, 
 /// and times never decrease.
 ///
 /// An error names the file and the line, and comes after all updates before it.
-pub(crate) fn updates(
-    kind: Kind,
-    paths: &[PathBuf],
-    listings: &[Listing],
-) -> Result<UpdateIterator> {
+pub fn updates(kind: Kind, paths: &[PathBuf], listings: &[Listing]) -> Result<UpdateIterator> {
     if kind == Kind::Feed {
         return feeds::updates(paths, listings);
     }

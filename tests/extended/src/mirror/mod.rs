@@ -1,0 +1,3 @@
+//! Tests of mirrors in the engine.
+
+mod recordings;

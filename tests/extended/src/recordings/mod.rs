@@ -1,0 +1,4 @@
+//! Tests of the crate `recordings` with real captures.
+
+mod conversion;
+mod updates;
