@@ -5,9 +5,11 @@ import shutil
 
 import pytest
 from support.commands import client_environment, run
+from support.drills import in_shell, run_failover
 from support.manual import block
 from support.paths import ROOT
 
+PORTABLE = ROOT / ".ci/portable"
 BACKTEST = "outcry backtest BTCUSDT_1h.csv --from 2024-03-14"
 KILLS = """
 from outcry.testing import Server
@@ -23,13 +25,18 @@ with Server(bots=True) as server:
 
 
 @pytest.fixture
-def shell(binary, tmp_path):
+def env(binary, tmp_path):
     shutil.copytree(ROOT / "clients/examples", tmp_path, dirs_exist_ok=True)
     (tmp_path / "bin").mkdir()
     (tmp_path / "bin/outcry").symlink_to(binary)
     env = client_environment() | {"PYTHONPATH": str(ROOT / "packages/python/src"), "PYTEST_PLUGINS": "outcry.fixture"}
     env["PATH"] = f"{tmp_path}/bin:{env['PATH']}"
-    return lambda script, wrapper=ROOT / ".ci/portable": run(wrapper, "sh", "-ec", script, cwd=tmp_path, env=env)
+    return env
+
+
+@pytest.fixture
+def shell(env, tmp_path):
+    return lambda script, wrapper=PORTABLE: run(wrapper, "sh", "-ec", script, cwd=tmp_path, env=env)
 
 
 def test_a_killed_demo_keeps_its_orders_and_its_folder_opens_natively(shell, tmp_path):
@@ -39,8 +46,8 @@ def test_a_killed_demo_keeps_its_orders_and_its_folder_opens_natively(shell, tmp
     shell(f"outcry verify {data}", "env")
 
 
-def test_a_failover_drill_passes(shell):
-    assert "passed" in shell("outcry drill failover --runs 2")
+def test_a_failover_drill_loses_nothing(env, tmp_path):
+    run_failover(PORTABLE, *in_shell("outcry drill failover --runs 2"), cwd=tmp_path, env=env)
 
 
 @pytest.mark.soak

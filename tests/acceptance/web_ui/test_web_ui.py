@@ -8,6 +8,7 @@ import sys
 from graphlib import TopologicalSorter
 
 from support.commands import run
+from support.drills import run_failover
 from support.exchange import demo
 from support.mock_venue import mock_venue
 from support.paths import ROOT
@@ -83,7 +84,7 @@ def test_the_reports_zoom_show_values_and_fit_a_phone(run_in_browser, binary, tm
     bot = ["--lockstep", "--", sys.executable, ROOT / "tests/acceptance/backtest/buying_bot.py"]
     run(*backtest, "--report=single.html", *bot, cwd=tmp_path, env=os.environ | {"ENTRY": "1", "SIZE": "0.1"})
     run(*backtest, "--report=runs.html", "--vary=ENTRY=1,30", "--vary=SIZE=0.1,0.05", *bot, cwd=tmp_path)
-    run(binary, "drill", "failover", "--runs=1", "--load=200", "--report=drill.html", cwd=tmp_path)
+    run_failover(binary, "drill", "failover", "--runs=1", "--load=200", "--report=drill.html", cwd=tmp_path)
     with demo(binary, tmp_path / "demo") as exchange:
         load = [binary, "load", "--data", exchange.data, "--rate=200", "--rate=50", "--seconds=2", "--warm-up=0"]
         # On a busy machine some orders may never be sent, which the report and the exit code then show.
