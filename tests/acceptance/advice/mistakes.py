@@ -24,7 +24,7 @@ LIMIT = "symbol=LTCUSDT&side=BUY&type=LIMIT&timeInForce=GTC&quantity=1&price=90"
 ORDER = f"SIGNED POST /api/v3/order?{LIMIT}"
 FUTURES_ORDER = f"SIGNED POST /fapi/v1/order?{LIMIT}"
 STOCK_ORDER = "SIGNED POST /api/v3/order?symbol=STK001&side=BUY&type=MARKET&quantity=1"
-SUBSCRIBE = "curl -sN --max-time 3 $BASE_HTTP/stream/sse?streams="
+SUBSCRIBE = "curl -sN $BASE_HTTP/stream/sse?streams="
 ADMIN = 'curl -sf -H "Authorization: Bearer $ADMIN_TOKEN" $BASE_HTTP/admin/v1'
 HALT = '{"status":"HALT"}'
 NOW = "t=$(date +%s)000; "
@@ -189,7 +189,7 @@ MISTAKES = [
         ("GET /feed/v1/history?symbol=AAPL", EXAMPLE, r"GET /feed/v1/history?symbol=\1"),
         ("LISTEN /ws/STK001@obi", r"write (\S+)", r"LISTEN /ws/\1"),
         ("LISTEN /ws/aapl@obi", r"such as (\w+)", r"GET /feed/v1/obi?symbol=\1"),
-        (f"! {SUBSCRIBE}STK001@obi | grep silent", r"write (\S+)", rf"{SUBSCRIBE}\1 | grep data:"),
+        (f"! grep -m1 silent <({SUBSCRIBE}STK001@obi 2>&1)", r"write (\S+)", rf"grep -m1 data: <({SUBSCRIBE}\1 2>&1)"),
     ),
     *after(["outcry serve --stocks"],
         "outcry deposit USDT=100",

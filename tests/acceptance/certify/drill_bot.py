@@ -10,17 +10,23 @@ import time
 from urllib.parse import urlencode
 from urllib.request import Request, urlopen
 
+PATIENT_SECONDS = 60
+# Shorter than the fault `pause`.
+IMPATIENT_SECONDS = 0.8
 
-def send(method, **params):
-    query = urlencode({"symbol": os.environ["SYMBOL"], "timestamp": time.time_ns() // 10**6, **params})
+
+def send(method, timeout, **params):
+    params |= {"timestamp": time.time_ns() // 10**6, "recvWindow": PATIENT_SECONDS * 1_000}
+    query = urlencode({"symbol": os.environ["SYMBOL"], **params})
     signature = hmac.digest(os.environ["SECRET_A"].encode(), query.encode(), "sha256").hex()
     url = f"{os.environ['BASE_HTTP']}/api/v3/order?{query}&signature={signature}"
-    with urlopen(Request(url, method=method, headers={"X-MBX-APIKEY": os.environ["KEY_A"]}), timeout=0.8) as response:
+    request = Request(url, method=method, headers={"X-MBX-APIKEY": os.environ["KEY_A"]})
+    with urlopen(request, timeout=timeout) as response:
         return json.load(response)
 
 
-def bid(price):
-    return send("POST", side="BUY", type="LIMIT_MAKER", quantity="0.001", price=price)
+def bid(price, timeout=PATIENT_SECONDS):
+    return send("POST", timeout, side="BUY", type="LIMIT_MAKER", quantity="0.001", price=price)
 
 
 def patient():
@@ -29,7 +35,7 @@ def patient():
     order = bid(40_000)
     while True:
         with contextlib.suppress(OSError):
-            send("GET", orderId=order["orderId"])
+            send("GET", PATIENT_SECONDS, orderId=order["orderId"])
         time.sleep(0.5)
 
 
@@ -38,7 +44,7 @@ def resending():
     for price in itertools.count(40_000):
         while True:
             with contextlib.suppress(OSError):
-                bid(price)
+                bid(price, IMPATIENT_SECONDS)
                 break
             time.sleep(0.1)
         time.sleep(0.2)

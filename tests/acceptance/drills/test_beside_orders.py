@@ -1,6 +1,7 @@
 """Nothing beside the orders stops an exchange, or keeps its clients away."""
 
 import http.client
+import itertools
 import os
 import select
 import signal
@@ -30,9 +31,9 @@ key = [{ key = "BUY", kind = "hmac", secret = "secret", permissions = ["TRADE", 
 QUIET = ["--no-bots", "--set=demo.extras=none"]
 
 
-def bid(url, time_in_force="IOC"):
+def bid(url, time_in_force="IOC", timeout=TIMEOUT_SECONDS):
     order = {"symbol": "ACME", "side": "BUY", "type": "LIMIT", "timeInForce": time_in_force, "quantity": 1, "price": 90}
-    return Rest(url, "BUY", "secret").request("POST", "/api/v3/order", **order)
+    return Rest(url, "BUY", "secret", timeout).request("POST", "/api/v3/order", **order)
 
 
 def connection_to(url):
@@ -48,15 +49,27 @@ def file(tmp_path):
 
 @pytest.mark.parametrize("path", ["/api/v3/klines", "/fapi/v1/markPriceKlines"])
 def test_depth_overtakes_long_queries_for_candles(binary, tmp_path, path):
-    with demo(binary, tmp_path, *QUIET, "--set=server.rate_limits=false") as exchange, ExitStack() as stack:
-        url = exchange.env["BASE_HTTP"]
-        waiting = [stack.enter_context(connection_to(url)) for _ in range(20)]
-        for connection in waiting:
-            connection.request("GET", f"{path}?symbol=BTCUSDT&interval=1d&limit=1000")
-        Rest(url).call("GET", "/api/v3/depth", symbol="BTCUSDT")
-        answered, _, _ = select.select([connection.sock for connection in waiting], [], [], 0)
-        assert len(answered) < len(waiting) / 2
-        assert {connection.getresponse().read().count(b"[") for connection in waiting} == {1 + 1000}
+    # No two queries in a row are equal, so that the cache of responses does not shorten them.
+    limits = itertools.cycle(range(1_000, 600, -1))
+
+    def overtakes(url):
+        with ExitStack() as stack:
+            waiting = {stack.enter_context(connection_to(url)): next(limits) for _ in range(20)}
+            for connection, limit in waiting.items():
+                connection.request("GET", f"{path}?symbol=BTCUSDT&interval=1d&limit={limit}")
+            sockets = [connection.sock for connection in waiting]
+            # The exchange is at work on the candles before it gets the other request.
+            select.select(sockets, [], [], TIMEOUT_SECONDS)
+            Rest(url).call("GET", "/api/v3/depth", symbol="BTCUSDT")
+            answered, _, _ = select.select(sockets, [], [], 0)
+            for connection, limit in waiting.items():
+                assert connection.getresponse().read().count(b"[") == 1 + limit
+            return len(answered) < len(waiting) / 2
+
+    with demo(binary, tmp_path, *QUIET, "--set=server.rate_limits=false") as exchange:
+        # A busy machine may hold up this test until all candles have come. An exchange that responds in the order of
+        # the requests fails every attempt.
+        until(lambda: overtakes(exchange.env["BASE_HTTP"]), "depth to overtake the candles")
 
 
 def test_lists_that_are_written_in_slices_are_complete(binary, tmp_path, file):
@@ -132,6 +145,11 @@ def test_a_browsers_stream_survives_a_rate_limit(binary, tmp_path, file):
 
 
 def test_behind_the_nginx_of_the_manual_no_hanging_node_locks_a_client_out(binary, tmp_path):
+    def is_served(url):
+        """The client gives up before nginx's default timeout, so a request to the hanging node never succeeds."""
+        with suppress(TimeoutError):
+            return bid(url, timeout=10).status == 200
+
     with (
         three_nodes(binary, tmp_path, "cluster.election_timeout_ms = 2000" + CONFIGURATION) as nodes,
         nginx(tmp_path, balancer_of_the_manual([node.env["BASE_HTTP"] for node in nodes])) as url,
@@ -142,6 +160,6 @@ def test_behind_the_nginx_of_the_manual_no_hanging_node_locks_a_client_out(binar
             node.process.send_signal(signal.SIGSTOP)
             try:
                 leader_of([other for other in nodes if other is not node])
-                until(lambda: bid(url).status == 200, "an order", timeout=50)
+                until(lambda: is_served(url), "an order")
             finally:
                 node.process.send_signal(signal.SIGCONT)

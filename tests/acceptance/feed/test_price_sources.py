@@ -2,6 +2,7 @@
 
 import json
 import re
+from contextlib import suppress
 
 import pytest
 from clients import buy, get
@@ -53,11 +54,14 @@ def test_every_generated_pair_has_an_imbalance_that_moves(binary, tmp_path):
 
 
 def test_the_stream_of_the_imbalance_alone_makes_a_pair_move(binary, tmp_path):
+    def moves_often(stream):
+        """A pair that nobody reads moves only once a minute, and so fails every attempt."""
+        with suppress(TimeoutError):
+            return len({json.loads(stream.recv(timeout=20))["i"][0]["r"] for _ in range(5)}) > 2
+
     with demo(binary, tmp_path) as exchange:
         with connect(exchange.env["BASE_HTTP"].replace("http", "ws") + "/ws/solusdt@obi", proxy=None) as stream:
-            # A pair that nobody reads moves only once a minute.
-            values = {json.loads(stream.recv(timeout=20))["i"][0]["r"] for _ in range(5)}
-        assert len(values) > 2
+            until(lambda: moves_often(stream), "three imbalances in a row")
 
 
 def test_candles_are_rejected_until_a_retry_has_got_them(start, venue):

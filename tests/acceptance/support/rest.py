@@ -49,6 +49,7 @@ class Rest:
     base_url: str
     key: str = ""
     secret: str = ""
+    timeout: float = TIMEOUT_SECONDS
 
     @classmethod
     def of_demo(cls, env: Mapping[str, str], account: str) -> "Rest":
@@ -69,7 +70,7 @@ class Rest:
             query = urlencode({"recvWindow": RECV_WINDOW_MS, "timestamp": now_ms()} | parameters)
             query += f"&signature={sign(self.secret, query)}"
             all_headers["X-MBX-APIKEY"] = self.key
-        return send(method, f"{self.base_url}{path}?{query}", all_headers)
+        return send(method, f"{self.base_url}{path}?{query}", all_headers, timeout=self.timeout)
 
 
 @dataclass(frozen=True)
@@ -90,10 +91,12 @@ class Admin:
         return send(method, f"{self.base_url}/admin/v1/{path}", headers, content).result()
 
 
-def send(method: str, url: str, headers: Mapping[str, str], body: bytes | None = None) -> Response:
+def send(
+    method: str, url: str, headers: Mapping[str, str], body: bytes | None = None, timeout: float = TIMEOUT_SECONDS
+) -> Response:
     request = urllib.request.Request(require_loopback(url), body, dict(headers), method=method)
     try:
-        response = _without_proxy.open(request, timeout=TIMEOUT_SECONDS)
+        response = _without_proxy.open(request, timeout=timeout)
     except urllib.error.HTTPError as error:
         response = error
     with response:
