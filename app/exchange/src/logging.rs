@@ -38,7 +38,7 @@ const OWN_CRATES: &[&str] = &[
     "config",
     "exchange",
     "feed_tools",
-    "gateway",
+    "gateway_admin",
     "gateway_core",
     "gateway_faults",
     "gateway_fix",

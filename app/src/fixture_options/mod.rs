@@ -8,7 +8,7 @@ use std::io::{Read, Write};
 
 use anyhow::{Result, bail, ensure};
 use demo_flags::generated::RECORDING as GENERATED;
-use gateway::Language;
+use gateway_admin::Language;
 use live_feed::generated::{api_of, expand_source};
 use serde::Deserialize;
 use serde_json::{Value, json};

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use anyhow::{Context, Result, bail, ensure};
 use cli_support::text::decimal;
 use demo_flags::generated::hours_around_the_clock;
-use gateway::Language;
+use gateway_admin::Language;
 use markets::demo_stocks::{SYMBOL_LENGTH_MAX, VOLATILITY_AUCTION_S};
 use protocol::Price;
 use protocol::number::DECIMALS;

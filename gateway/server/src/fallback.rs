@@ -11,6 +11,7 @@ use axum::extract::{ConnectInfo, Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use axum::routing::{any, get};
+use gateway_admin::{admin_without_gateway, readiness};
 use gateway_core::Host;
 use gateway_core::error::ApiError;
 use gateway_core::options::Options;
@@ -22,7 +23,6 @@ use tokio::net::TcpListener;
 use tokio::sync::watch;
 
 use crate::connections::{App, HEADERS_BYTES_MAX, accept, healthy, wait_while};
-use crate::{admin, readiness};
 
 /// The gateway counts as blocked when it has had no heartbeat, and the disk has been busy, for this long.
 const BLOCKED_AFTER: Duration = Duration::from_secs(1);
@@ -109,7 +109,7 @@ impl Fallback {
         }
     }
 
-    /// The future is boxed, or the crate that awaits it would compile the server and the admin API again.
+    /// The future is boxed, or the crate that awaits it would compile the server again.
     fn serve(
         self: &Arc<Self>,
         listener: TcpListener,
@@ -153,7 +153,7 @@ async fn cluster_route(
 ) -> Response {
     let known = fallback.0.lock().clone();
     match &known.host {
-        Some(host) => admin::handle(&known.options, host, None, &peer, request).await,
+        Some(host) => admin_without_gateway(&known.options, host, &peer, request).await,
         None => fallback.unavailable(),
     }
 }

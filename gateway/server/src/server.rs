@@ -5,20 +5,19 @@ use std::sync::Arc;
 use std::time::Duration;
 use std::{io, net, thread};
 
-use axum::extract::{ConnectInfo, Request, State};
-use axum::http::{HeaderMap, StatusCode};
+use axum::Router;
+use axum::extract::{Request, State};
+use axum::http::StatusCode;
 use axum::middleware::{Next, from_fn_with_state};
 use axum::response::Response;
-use axum::routing::{any, get};
-use axum::{Extension, Router};
-use binance_api::Api;
+use axum::routing::get;
+use gateway_core::Options;
 use gateway_core::error::ApiError;
 use gateway_core::options::Role;
 use gateway_core::state::EventLogError;
 use gateway_core::wire::http::error_response;
-use gateway_core::wire::listener::{LanePorts, Peer, Port};
+use gateway_core::wire::listener::{LanePorts, Port};
 use gateway_core::wire::threads::Threads;
-use gateway_core::{Gateway, Options};
 use gateway_faults::{Faults, LaneListeners, ServeLane};
 use gateway_fix::Fix;
 use gateway_fix::metrics::Metrics;
@@ -32,7 +31,7 @@ use tokio::task::JoinSet;
 
 use crate::apis::Apis;
 use crate::connections::{App, HEADERS_BYTES_MAX, accept, healthy, stopped, wait_while};
-use crate::{admin, description, metrics, polling_loop, readiness, sse, tasks, web_ui};
+use crate::{polling_loop, sse, tasks};
 
 /// A load balancer may send requests until the port closes. After a notice, those that are on their way are served.
 const LAST_REQUESTS_TIME: Duration = Duration::from_millis(100);
@@ -137,10 +136,7 @@ async fn serve(
     pumps.spawn_on(tasks::pump_views(Arc::clone(gateway)), &threads.views);
     threads.views.spawn(tasks::pump_feed(Arc::clone(gateway)));
     threads.views.spawn(sse::exchange_announcements(apis.clone()));
-    threads.views.spawn(web_ui::state::follow(Arc::clone(&apis.spot), faults.clone()));
-    if gateway.options.plays_generated_markets {
-        threads.views.spawn(crate::generated_markets::play(Arc::clone(gateway)));
-    }
+    gateway_admin::spawn_tasks(gateway, &apis.spot, faults.clone(), &threads.views);
     if gateway.shared.latency.is_on() {
         threads.views.spawn(tasks::aggregate_latency(Arc::clone(gateway)));
         threads.views.spawn(tasks::publish_latency(Arc::clone(gateway)));
@@ -219,20 +215,9 @@ fn serve_lanes(
 
 fn routes(apis: &Apis, fix_metrics: Option<Metrics>) -> Router {
     let role = apis.gateway.options.role;
-    let metrics = move |gateway, headers| metrics_route(gateway, headers, fix_metrics);
     let routes = Router::new()
         .route("/healthz", get(healthy))
-        .route("/readyz", get(ready_route))
-        .route("/metrics", get(metrics))
-        .route("/admin/v1/{*path}", any(admin_route))
-        .route("/", any(web_ui_route).with_state(Arc::clone(&apis.spot)))
-        .route("/page/{*name}", any(web_ui_route).with_state(Arc::clone(&apis.spot)))
-        .route("/openapi.yaml", get(|headers| description::handle(&description::OPENAPI, headers)))
-        .route(
-            "/asyncapi.yaml",
-            get(|headers| description::handle(&description::ASYNCAPI, headers)),
-        )
-        .with_state(Arc::clone(&apis.gateway))
+        .merge(gateway_admin::routes(&apis.gateway, &apis.spot, fix_metrics))
         .merge(sse::routes(apis))
         .merge(binance_futures::routes().with_state(Arc::clone(&apis.futures)))
         .merge(
@@ -262,43 +247,4 @@ async fn within_role(State(role): State<Role>, request: Request, next: Next) -> 
     let Some(needed) = needed else { return next.run(request).await };
     let text = format!("This gateway does not serve that: use one with the role {needed}.");
     error_response(StatusCode::NOT_FOUND, &ApiError::new(-1020, text))
-}
-
-type FromPeer = ConnectInfo<Peer>;
-type Shared = State<Arc<Gateway>>;
-
-async fn admin_route(
-    State(gateway): Shared,
-    ConnectInfo(peer): FromPeer,
-    request: Request,
-) -> Response {
-    admin::handle(&gateway.options, &gateway.host, Some(&gateway), &peer, request).await
-}
-
-async fn web_ui_route(
-    State(spot): State<Arc<Api>>,
-    ConnectInfo(peer): FromPeer,
-    request: Request,
-) -> Response {
-    web_ui::handle(&spot, &peer, request).await
-}
-
-async fn metrics_route(
-    State(gateway): Shared,
-    headers: HeaderMap,
-    fix: Option<Metrics>,
-) -> Response {
-    let latency = Arc::clone(&gateway.scheduler.latency);
-    let totals = match latency.is_on() {
-        true => tokio::task::spawn_blocking(move || latency.totals()).await.ok(),
-        false => None,
-    };
-    metrics::handle(&gateway, fix.as_ref(), totals, &headers)
-}
-
-async fn ready_route(
-    State(gateway): Shared,
-    Extension(faults): Extension<Option<Arc<Faults>>>,
-) -> Response {
-    readiness::handle(&gateway, faults.as_deref())
 }

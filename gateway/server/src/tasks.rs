@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use gateway_admin::background_interval;
 use gateway_core::latency::LatencySelection;
 use gateway_core::options::Time;
 use gateway_core::state::venues::LogState;
@@ -29,13 +30,6 @@ const ABSENT_FEED_INTERVAL: Duration = Duration::from_millis(250);
 const SWEEP_INTERVAL: Duration = Duration::from_millis(500);
 /// How often latency samples are aggregated.
 const AGGREGATE_INTERVAL: Duration = Duration::from_millis(20);
-const VIRTUAL_BACKGROUND_INTERVAL: Duration = Duration::from_secs(5);
-
-/// The interval of a task for which no client of `certify` waits. On its virtual clock, each timer is a stop of the clock.
-pub(crate) fn background_interval(usual: Duration) -> Duration {
-    if platform::virtual_clock::is_in_use() { VIRTUAL_BACKGROUND_INTERVAL } else { usual }
-}
-
 /// Reads the event log on an order thread that sleeps when it is idle. Returns only if reading fails.
 pub(crate) async fn pump_orders(gateway: Arc<Gateway>, index: usize) -> EventLogError {
     let thread = &gateway.order_threads[index];

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use binance_api::endpoint::{Endpoint, Handler, Security};
 use binance_api::request;
 use binance_streams::Name;
-use gateway::description::{asyncapi, openapi};
+use gateway_admin::description::{asyncapi, openapi};
 use harness::pages::read;
 use methods::{Method, Route};
 use serde_json::{Map, Value};
@@ -74,6 +74,7 @@ fn every_route_is_described_and_no_other() {
     }
     // The routes of the web UI and of WebSockets are not described. All others are in the tables above.
     let routers = [
+        "gateway/admin/src/routes.rs",
         "gateway/server/src/server.rs",
         "gateway/server/src/sse.rs",
         "gateway/binance/spot/src/router.rs",

@@ -156,8 +156,7 @@ fn words(line: &str) -> Vec<String> {
 
 /// `verb path`, with `*` in place of each parameter.
 pub(crate) fn admin_routes() -> Vec<(String, Vec<String>)> {
-    let code =
-        ["gateway/server/src/admin/mod.rs", "gateway/faults/src/admin.rs"].map(read).concat();
+    let code = ["gateway/admin/src/admin/mod.rs", "gateway/faults/src/admin.rs"].map(read).concat();
     let arms = code.lines().filter_map(|line| line.trim().strip_prefix("(\""));
     let routes = arms.filter_map(|arm| {
         let (verb, rest) = arm.split_once("\", [")?;
@@ -208,7 +207,7 @@ fn the_page_of_the_admin_api_lists_every_status() {
     let page = read("docs/reference/admin.md");
     let rows = page.lines().filter_map(|line| line.strip_prefix("| ")?.split(" |").next());
     let documented: BTreeSet<&str> = rows.flat_map(|cell| cell.split(", ")).collect();
-    for entry in fs::read_dir(root().join("gateway/server/src/admin")).unwrap() {
+    for entry in fs::read_dir(root().join("gateway/admin/src/admin")).unwrap() {
         let code = fs::read_to_string(entry.unwrap().path()).unwrap();
         for start in ["refusal(", "with_status("] {
             let given = code.split(start).skip(1).map(|it| it.trim_start());
@@ -235,7 +234,8 @@ fn codes_that_the_page_about_binance_names_are_given_somewhere() {
         }
     }
     let mut code = String::new();
-    for folder in ["gateway/core/src", "gateway/binance", "gateway/server/src"] {
+    for folder in ["gateway/core/src", "gateway/binance", "gateway/admin/src", "gateway/server/src"]
+    {
         add(&root().join(folder), &mut code);
     }
     let pages = ["reference/binance.md", "reference/extensions.md", "internals/binance-details.md"];

@@ -76,7 +76,8 @@ pub(crate) const ROWS: &[Row] = &[
     row("gateway/binance/futures", "binance-futures", "protocol methods marketdata accounts gateway-core binance-streams binance-api").system_tests("description serve::futures_api serve::futures_streams serve::futures_admin serve::injected::futures serve::markets::futures").suites("futures"),
     row("gateway/faults", "gateway-faults", "protocol user-input platform websocket methods fix sbe marketdata accounts gateway-core binance-api binance-spot binance-futures").system_tests("serve::injected").suites("certify"),
     row("gateway/fix", "gateway-fix", "protocol platform tls methods fix sbe marketdata accounts fix-sessions gateway-core gateway-fixtures binance-api binance-spot gateway-faults").system_tests("serve::fix_binance serve::fix_standard serve::load serve::injected::protocols").suites("protocols"),
-    row("gateway/server", "gateway", "protocol platform methods status generator marketdata accounts gateway-core binance-streams binance-api binance-spot binance-futures gateway-faults gateway-fix").system_tests("description serve::admin serve::checkpoints serve::controls serve::futures_admin serve::listings serve::metrics serve::price_moves serve::readiness serve::web_ui").suites("web_ui"),
+    row("gateway/admin", "gateway-admin", "protocol platform methods status generator marketdata accounts gateway-core binance-streams binance-api binance-spot binance-futures gateway-faults gateway-fix").system_tests("description serve::admin serve::checkpoints serve::controls serve::futures_admin serve::listings serve::metrics serve::price_moves serve::readiness serve::web_ui").suites("web_ui"),
+    row("gateway/server", "gateway", "protocol platform status marketdata gateway-core binance-streams binance-api binance-spot binance-futures gateway-faults gateway-fix gateway-admin").system_tests("description serve::events serve::low_latency serve::readiness serve::shutdown serve::sockets").suites("spot"),
     row("gateway/fanout", "fanout", "protocol status bus marketdata binance-streams").system_tests("serve::fanout"),
     row("clients/sdk", "sdk", "protocol platform tls").system_tests("serve::admin serve::sessions"),
     row("clients/bots", "bots", "protocol tls sdk").system_tests("serve::demo"),
@@ -121,7 +122,7 @@ pub(crate) const ROWS: &[Row] = &[
 /// Folders outside of the crates that a crate embeds.
 pub(crate) const EMBEDDED: &[Row] = &[
     row("docs", "manual", "").system_tests("manual serve::manual").suites("guides"),
-    row("gateway/web", "gateway", "").system_tests("serve::web_ui").suites("web_ui"),
+    row("gateway/web", "gateway-admin", "").system_tests("serve::web_ui").suites("web_ui"),
 ];
 
 const fn row(folder: &'static str, package: &'static str, may_use: &'static str) -> Row {

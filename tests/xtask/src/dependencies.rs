@@ -17,7 +17,7 @@ const ENGINE_FEATURES_REJECTED: &[&str] = &["default", "std", "default-hasher", 
 const ONLY_IN: &[(&str, &str)] = &[
     (
         "serde_json",
-        "outcry exchange config gateway-core binance-streams binance-api binance-spot binance-futures gateway-faults gateway feed history sdk bots load top test-support bench fuzz xtask inspect recordings bot-runner certify drill soak pnl backtest sbe json-scan doctor mock-venue core-tests harness marketdata-tests isolation markets live-feed feed-tools",
+        "outcry exchange config gateway-core binance-streams binance-api binance-spot binance-futures gateway-faults gateway-admin gateway feed history sdk bots load top test-support bench fuzz xtask inspect recordings bot-runner certify drill soak pnl backtest sbe json-scan doctor mock-venue core-tests harness marketdata-tests isolation markets live-feed feed-tools",
     ),
     (
         "anyhow",

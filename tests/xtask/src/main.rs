@@ -183,7 +183,7 @@ fn golden(root: &Path) -> Result<()> {
         (crates::CORE_TESTS, "determinism"),
         ("outcry", "records_page"),
         ("outcry", "report_page"),
-        ("gateway", "metrics_page"),
+        ("gateway-admin", "metrics_page"),
     ] {
         Selection { package, filter }.run(root, "test", &[("UPDATE_GOLDEN", "1")])?;
     }

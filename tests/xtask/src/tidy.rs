@@ -41,7 +41,7 @@ const FLOATS_ALLOWED: &[&str] = &[
     "common/sbe/src/float.rs",
     "gateway/core/src/latency/windows.rs",
     "gateway/faults/src/draw.rs",
-    "gateway/server/src/metrics.rs",
+    "gateway/admin/src/metrics.rs",
     "marketdata/generator/",
     "tools/recordings/src/path/related/",
 ];

@@ -247,7 +247,7 @@ impl GatewayThread {
             _ => None,
         };
         if let Some(gateway) = gateway.upgrade() {
-            gateway::generated_markets::wait_for_books(&gateway);
+            gateway_admin::generated_markets::wait_for_books(&gateway);
             if let Some(steering) = gateway.host.steering
                 && let Ok(core) = gateway.current_views()
             {

@@ -31,7 +31,7 @@ const STATUSES_MAX: usize = 1_000;
 pub(crate) async fn follow(spot: Arc<Api>, faults: Option<Arc<Faults>>) {
     let gateway = &spot.gateway;
     let mut watch = Watch::default();
-    let mut ticks = tokio::time::interval(crate::tasks::background_interval(POLL_INTERVAL));
+    let mut ticks = tokio::time::interval(crate::background::background_interval(POLL_INTERVAL));
     ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Skip);
     let mut stopping = gateway.stopping.clone();
     loop {

@@ -37,7 +37,7 @@ struct Problems {
 
 /// Responds while the gateway does not serve. `step` is the current start-up step; `None` if the gateway
 /// waits for the disk.
-pub(crate) fn on_fallback(host: Option<&Host>, step: Option<&str>) -> Response {
+pub fn on_fallback(host: Option<&Host>, step: Option<&str>) -> Response {
     let mut problems = Problems::default();
     if let Some(host) = host {
         problems.of_host(host);

@@ -54,7 +54,7 @@ pub(crate) async fn play(gateway: Arc<Gateway>) {
         }
         let queries = std::mem::take(&mut gateway.views().awaiting_prices);
         if generated_books(&gateway.views().views).next().is_none() {
-            checks.reset_after(crate::tasks::background_interval(CHECK_INTERVAL));
+            checks.reset_after(crate::background::background_interval(CHECK_INTERVAL));
         } else if can_send(&gateway) {
             let played = play_due(&gateway, &mut schedule, !queries.is_empty());
             // What has failed is due again in the next second.
