@@ -8,7 +8,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
-use cli_support::Signals;
+use cli_support::{Signals, build_profile};
 use colo::{Session, Update};
 use drill::Venue;
 use load::probe::{self, ProbeOptions};
@@ -28,6 +28,9 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 pub fn run(args: &arguments::BenchColo, signals: &Signals, out: &mut dyn Write) -> Result<()> {
+    if let Some(notice) = build_profile::NOTICE {
+        writeln!(out, "{notice}")?;
+    }
     measure(args, &[], signals, out)?;
     if platform::is_portable() || thread::available_parallelism()?.get() < 2 {
         return Ok(writeln!(out, "\n--low-latency is not measured: it needs Linux and two cores")?);

@@ -7,11 +7,11 @@ use std::thread;
 use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, ensure};
-use cli_support::Signals;
 use cli_support::progress::Progress;
-use exchange::addresses::EXCHANGE_ENV;
+use cli_support::{Signals, build_profile};
 use colo::{EventFollower, Followed};
 use drill::Venue;
+use exchange::addresses::EXCHANGE_ENV;
 use load::fix_client::FixKey;
 use load::{
     FixOptions, Latencies, LoadOptions, LoadReport, PausedTime, Percentiles, PercentilesHeading,
@@ -28,6 +28,9 @@ const CONNECTIONS: usize = 8;
 const STREAMS: [&str; 2] = ["trade", "depth@100ms"];
 
 pub fn run(args: &BenchFollower, signals: &Signals, out: &mut dyn Write) -> Result<()> {
+    if let Some(notice) = build_profile::NOTICE {
+        writeln!(out, "{notice}")?;
+    }
     let folder = platform::temporary::folder("outcry-bench-")
         .context("cannot make a folder for the exchange")?;
     let mut serve = Command::new(this_program());

@@ -11,9 +11,9 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context, Result, ensure};
 use cli_support::report_file::ReportFile;
-use cli_support::{Signals, progress};
-use exchange::addresses::data_flag;
+use cli_support::{Signals, build_profile, progress};
 use drill::Venue;
+use exchange::addresses::data_flag;
 use load::fix_client::{FixAddress, FixKey};
 use load::{FixOptions, LoadOptions, Progress, run};
 use sdk::Credentials;
@@ -95,6 +95,9 @@ pub fn load(args: &arguments::Load, signals: &Signals, out: &mut dyn Write) -> R
     };
     let conditions = conditions::describe(&state, since.as_secs());
     writeln!(out, "{conditions}")?;
+    if let Some(notice) = build_profile::NOTICE {
+        writeln!(out, "{notice}")?;
+    }
     let has_passed = match rates[..] {
         [rate] if args.report.is_empty() => run_one(options, rate, signals, out),
         _ => run_sweep(args, &venue, &options, &conditions, signals, out),

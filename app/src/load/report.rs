@@ -1,9 +1,10 @@
 //! The files of `outcry load --report`: latency against rate.
 
+use cli_support::build_profile;
 use cli_support::report_file::ReportFormat;
 use html_page::chart::{self, Axis, Chart, Series, Shape, Unit, list};
 use html_page::junit::{Case, Status, Suite};
-use html_page::{Fact, escaped};
+use html_page::{Fact, escaped, notice};
 use load::Percentiles;
 use serde_json::{Map, Value, json};
 
@@ -49,8 +50,9 @@ impl Report {
         let responses = column("Responses", RESPONSES, &runs, |run| &run.report.latency);
         let trades = column("Trades", TRADES, &runs, |run| &run.trades);
         let body = format!(
-            "<h1>Latency against the rate of orders and cancels</h1>\n<p>{}</p>\n{}",
+            "<h1>Latency against the rate of orders and cancels</h1>\n<p>{}</p>\n{}{}",
             escaped(&self.method),
+            notice("plain", "Build", build_profile::NOTICE),
             chart::group(&Axis::Rates(&rates), &(responses + &trades))
         );
         chart::page("Load test", STYLE, &body)
@@ -71,7 +73,12 @@ impl Report {
             })
         });
         let runs = Vec::from_iter(runs);
-        let document = json!({ "isPassed": self.is_passed(), "method": self.method, "runs": runs });
+        let document = json!({
+            "isPassed": self.is_passed(),
+            "build": build_profile::NAME,
+            "method": self.method,
+            "runs": runs,
+        });
         format!("{document:#}\n")
     }
 
@@ -84,8 +91,9 @@ impl Report {
         if self.is_interrupted {
             cases.push(Case::new("all rates", Status::Failed("interrupted".to_owned())));
         }
-        let facts = &[Fact::new("Method", &self.method)];
-        Suite { command: "load", facts, cases, ..Suite::default() }.to_string()
+        let mut facts = vec![Fact::new("Method", &self.method)];
+        facts.extend(build_profile::NOTICE.map(|notice| Fact::new("Build", notice)));
+        Suite { command: "load", facts: &facts, cases, ..Suite::default() }.to_string()
     }
 }
 

@@ -28,6 +28,8 @@ def test_the_drill_judges_a_bot(run, tmp_path, bot, options, status, verdict):
     if bot != "rejected":
         report = json.loads((tmp_path / "a.json").read_text())
         assert (report["exitStatus"], report["isPassed"]) == (status, status == 0)
+        is_development = {"development": True, "release": False}[report["conditions"]["build"]]
+        assert ("cargo build --release" in result.stdout) == is_development
         assert report["scenarios"][0]["timeline"]
         assert report["unreachable"] == ["venue.test"]
         assert {file.read_text() for file in Path(report["runFiles"]).glob("*/steps")} == {"start\n"}

@@ -109,6 +109,9 @@ fn frame(opcode: u8, payload: &[u8]) -> Vec<u8> {
 /// True if the good client was served beside every bad one.
 pub(crate) fn run(binary: &Path, interrupted: &AtomicBool) -> Result<bool> {
     let demo = Demo::start(binary)?;
+    if let Some(notice) = demo.build_notice()? {
+        println!("{notice}");
+    }
     println!("{:<24}{:>10}{:>10}", "beside", "p50 ms", "p99 ms");
     let mut wrong = Vec::new();
     for (name, behavior) in neighbours() {
@@ -203,6 +206,14 @@ impl Demo {
         let health = Rest::new(&self.host).with_timeout(TIMEOUT).get("/healthz")?;
         ensure!(health.status == 200, "/healthz: {} {}", health.status, health.text());
         percentiles(&text).with_context(|| format!("no latency in: {text}"))
+    }
+
+    /// The line with which `outcry load` names a development build.
+    fn build_notice(&self) -> Result<Option<String>> {
+        let mut load = self.load("1", "1", "1");
+        let output = load.args(["--warm-up", "0"]).stdout(Stdio::piped()).output()?;
+        let text = String::from_utf8_lossy(&output.stdout);
+        Ok(text.lines().find(|line| line.starts_with("development build")).map(str::to_owned))
     }
 
     fn connect(&self) -> std::io::Result<TcpStream> {

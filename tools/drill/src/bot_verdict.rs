@@ -16,6 +16,7 @@ use certify::positions::ConditionalOrders;
 use certify::record::{Entry, Kind};
 use certify::text::Millis;
 use certify::truth::Orders;
+use cli_support::build_profile;
 use cli_support::text::{command_line, count, one_line};
 use html_page::Fact;
 
@@ -141,6 +142,9 @@ impl History {
         let errors = rejections(&self.record);
         ensure!(!orders.is_empty(), "{}", self.reason_for_no_order(&errors));
         let findings = self.findings(controls);
+        if let Some(notice) = build_profile::NOTICE {
+            writeln!(out, "{notice}")?;
+        }
         for DrillFinding { name, finding, .. } in &findings {
             writeln!(out, "{name:<20}{:<11}{}", finding.outcome.as_str(), finding.evidence)?;
         }

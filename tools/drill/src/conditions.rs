@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use anyhow::Result;
+use cli_support::build_profile;
 use cli_support::escaped::escaped;
 use cli_support::text::count;
 use html_page::Fact;
@@ -78,6 +79,7 @@ impl Conditions {
             Fact::new(machine, &self.machine),
             Fact::new("Nodes", &self.nodes_text()),
         ];
+        facts.extend(build_profile::NOTICE.map(|notice| Fact::new("Build", notice)));
         if !self.is_external {
             let given = self.settings.join(" ");
             facts.push(Fact::new(
@@ -121,6 +123,7 @@ impl Conditions {
         json!({
             "date": self.date,
             "version": VERSION,
+            "build": build_profile::NAME,
             "machine": self.machine,
             "isExternalCluster": self.is_external,
             "nodes": self.nodes,

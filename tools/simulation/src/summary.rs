@@ -3,6 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
+use cli_support::build_profile;
 use cli_support::progress::per_second;
 use inspect::replay::Outcome;
 
@@ -20,6 +21,9 @@ pub struct Summary {
 impl fmt::Display for Summary {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Summary { commands, events, trades, elapsed, .. } = self;
+        if let Some(notice) = build_profile::NOTICE {
+            writeln!(f, "{notice}")?;
+        }
         writeln!(
             f,
             "{commands} commands, {events} events, {trades} trades in {}.{:03} s: {} commands/s",

@@ -23,6 +23,7 @@ use std::io::Write;
 use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
+use cli_support::build_profile;
 
 pub use chunk::{CHUNK, Chunk, ChunkCallback, Operations};
 pub use error::Error;
@@ -44,6 +45,9 @@ pub fn bench_engine(file: &Path, book_only: bool, out: &mut dyn Write) -> Result
 fn measure(path: &Path, book_only: bool, out: &mut dyn Write) -> Result<()> {
     let mut file = OperationFile::open(path)?;
     let (prefill, operations) = (file.prefill(), file.operations());
+    if let Some(notice) = build_profile::NOTICE {
+        writeln!(out, "{notice}")?;
+    }
     writeln!(out, "{}: {operations} operations behind {prefill} of prefill", path.display())?;
     match book_only {
         true => {

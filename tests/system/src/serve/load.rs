@@ -1,8 +1,9 @@
-//! `outcry load` over FIX and in SBE, as a process against a demo.
+//! `outcry load` over FIX and in SBE, as a process against a demo, and the build that results with times name.
 
 use std::fs;
 use std::path::Path;
 
+use cli_support::build_profile;
 use test_support::until;
 
 use super::child::{Process, Setting, command};
@@ -18,6 +19,12 @@ fn load(folder: &Path, arguments: &str) -> Process {
 fn count(report: &str, word: &str) -> u64 {
     let mut after = report.split([' ', ',', '\n']).skip_while(|it| *it != word);
     after.nth(1).and_then(|it| it.parse().ok()).unwrap_or_else(|| panic!("no {word}: {report}"))
+}
+
+#[track_caller]
+fn assert_names_its_build(result: &str) {
+    let has_notice = result.contains("cargo build --release");
+    assert_eq!(has_notice, build_profile::NOTICE.is_some(), "{result}");
 }
 
 #[test]
@@ -42,6 +49,7 @@ fn fix_and_sbe_clients_place_cancel_and_trade() {
         });
         load.terminate();
         let (status, report) = (load.wait(), load.output());
+        assert_names_its_build(&report);
         assert!(["rested", "canceled", "traded"].iter().all(|it| count(&report, it) > 0));
         assert_eq!(count(&report, "answered"), count(&report, "sent"));
         // Only a cancel that loses the race against a fill may be rejected.
@@ -93,6 +101,10 @@ fn several_rates_give_a_row_each_and_a_report_in_each_format() {
         .map(|name| fs::read_to_string(folder.path().join(name)).unwrap());
     let document: serde_json::Value = serde_json::from_str(&document).unwrap();
     assert!(document["isPassed"] == true && suite.contains(r#"tests="2" failures="0""#), "{suite}");
+    assert_eq!(document["build"], build_profile::NAME);
+    for result in [&output, &page, &suite] {
+        assert_names_its_build(result);
+    }
     let conditions =
         format!(", outcry {}, without --low-latency, durability ", env!("CARGO_PKG_VERSION"));
     assert!(output.contains(&conditions) && page.contains(&conditions), "{output}");
@@ -110,5 +122,24 @@ fn several_rates_give_a_row_each_and_a_report_in_each_format() {
             [&run["responsesUs"]["p99"], &run["tradesUs"]["max"]],
             [responses[1], trades[3]]
         );
+    }
+}
+
+#[test]
+fn the_benchmarks_and_the_simulator_name_a_development_build() {
+    let folder = tempfile::tempdir().unwrap();
+    fs::write(folder.path().join("empty.ops"), [&b"OPSF0001"[..], &[0; 24]].concat()).unwrap();
+    let runtime = format!("--set=data.runtime_directory={}", folder.path().display());
+    let lines: [&[&str]; 4] = [
+        &["bench", "engine", "--ops", "empty.ops"],
+        &["simulate", "--lockstep", "--commands", "10", "--data", "data", &runtime],
+        // Whether these two complete depends on the machine, so their exchanges do not start.
+        &["bench", "colo", "--set", "no.such=setting"],
+        &["bench", "follower", "--set", "no.such=setting"],
+    ];
+    for line in lines {
+        let mut outcry = command(line);
+        let ended = outcry.current_dir(&folder).env("TMPDIR", folder.path()).output().unwrap();
+        assert_names_its_build(&String::from_utf8(ended.stdout).unwrap());
     }
 }

@@ -41,7 +41,7 @@ pub(crate) fn terminal_text(
     verdict: &str,
 ) -> String {
     let mut text = String::new();
-    for fact in facts.iter().filter(|fact| ["Nodes", "Load"].contains(&fact.name)) {
+    for fact in facts.iter().filter(|fact| ["Nodes", "Build", "Load"].contains(&fact.name)) {
         text += &format!("{}: {}\n", fact.name, fact.text);
     }
     text += &format!("\n{}\n", results.text());

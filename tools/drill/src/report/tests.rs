@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use cli_support::build_profile;
+
 use super::super::check::{Difference, Finding};
 use super::super::conditions::{Conditions, NodeSettings};
 use super::super::failover::{Outcome, Run};
@@ -260,4 +262,17 @@ fn every_form_says_what_was_tested() {
             assert!(text.contains(fact), "{fact}: {text}");
         }
     }
+}
+
+#[test]
+fn every_form_names_a_development_build_and_the_verdict_stays_last() {
+    let report = Report::of(&outcome(), false);
+    for form in [table, html::page, junit::suite] {
+        let text = form(&report, false);
+        assert_eq!(text.contains("cargo build --release"), build_profile::NOTICE.is_some());
+    }
+    assert!(table(&report, false).lines().last().unwrap().starts_with("passed: "));
+    let document: serde_json::Value =
+        serde_json::from_str(&json::document(&report, false)).unwrap();
+    assert_eq!(document["conditions"]["build"], build_profile::NAME);
 }

@@ -9,8 +9,8 @@ use std::time::{Duration, Instant};
 use crate::messages::{MarketOption, Player, Recordings};
 use anyhow::{Context, Result, ensure};
 use clap::Args;
-use cli_support::Signals;
 use cli_support::escaped::Escaped;
+use cli_support::{Signals, build_profile};
 use feed::adapter::{Action, Depth, Note, ParsedMessage, Quote, Sink, Trade};
 use feed::book::Scales;
 use feed::decimal::Decimal;
@@ -121,6 +121,9 @@ pub fn play(
     }
     let unreadable: u64 = player.sessions().map(|session| session.rejected()).sum();
     let rate = u128::from(messages) * 1_000_000_000 / elapsed.as_nanos().max(1);
+    if let Some(notice) = build_profile::NOTICE {
+        writeln!(out, "{notice}")?;
+    }
     writeln!(
         out,
         "{messages} messages, {unreadable} unreadable, in {} ms ({rate} a second)",
