@@ -128,11 +128,7 @@ pub fn failover(
         outcome.requests.write_to(&scratch.path)?;
         writeln!(out, "logs and orders.csv: {}", scratch.path.display())?;
     }
-    write!(out, "{}", report::table(&report, args.aims))?;
-    for file in &args.report {
-        report::write(&report, file, args.aims)?;
-    }
-    Ok(report.conclusion(args.aims).is_passed())
+    report::publish(&report, &args.report, args.aims, out)
 }
 
 /// Competes with the nodes for the CPU.

@@ -8,12 +8,16 @@ pub(crate) mod html;
 pub(crate) mod json;
 pub(crate) mod junit;
 #[cfg(test)]
+mod limits;
+#[cfg(test)]
 mod planted;
 mod summary;
 mod table;
 #[cfg(test)]
 mod tests;
 mod timeline;
+
+use std::io::Write;
 
 use anyhow::Result;
 use cli_support::report_file::{ReportFile, ReportFormat};
@@ -22,11 +26,26 @@ pub(crate) use conclusion::Conclusion;
 pub(crate) use counts::OrderCounts;
 pub(crate) use grid::{Grid, GridRow};
 pub(crate) use summary::{Report, milliseconds, percentile};
-pub(crate) use table::{table, terminal_text};
+use table::table;
+pub(crate) use table::terminal_text;
 pub(crate) use timeline::Timeline;
 
+/// Prints the report, and writes its files. Returns whether the drill has passed, which decides its exit status.
+pub(crate) fn publish(
+    report: &Report,
+    files: &[ReportFile],
+    enforce_targets: bool,
+    out: &mut dyn Write,
+) -> Result<bool> {
+    write!(out, "{}", table(report, enforce_targets))?;
+    for file in files {
+        write(report, file, enforce_targets)?;
+    }
+    Ok(report.conclusion(enforce_targets).is_passed())
+}
+
 /// Writes the report to a file, in the file's format.
-pub(crate) fn write(report: &Report, file: &ReportFile, enforce_targets: bool) -> Result<()> {
+fn write(report: &Report, file: &ReportFile, enforce_targets: bool) -> Result<()> {
     let text = match file.format {
         ReportFormat::Html => html::page(report, enforce_targets),
         ReportFormat::Json => json::document(report, enforce_targets),

@@ -64,9 +64,7 @@ pub fn standby(
     if scratch.is_kept {
         writeln!(out, "logs and orders.csv: {}", scratch.path.display())?;
     }
-    write!(out, "{}", report.text())?;
-    args.report.iter().try_for_each(|file| report.write(file))?;
-    Ok(report.conclusion().is_passed())
+    report.publish(&args.report, out)
 }
 
 #[allow(clippy::print_stderr, reason = "progress, not a log line")]

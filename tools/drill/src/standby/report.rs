@@ -1,5 +1,9 @@
 //! The report of the standby drill, as text, HTML, JSON and JUnit.
 
+#[cfg(test)]
+mod tests;
+
+use std::io::Write;
 use std::ops::Range;
 use std::time::Duration;
 
@@ -130,7 +134,14 @@ impl Report {
         }
     }
 
-    pub(super) fn conclusion(&self) -> Conclusion {
+    /// Prints the report, and writes its files. Returns whether the drill has passed, which decides its exit status.
+    pub(super) fn publish(&self, files: &[ReportFile], out: &mut dyn Write) -> Result<bool> {
+        write!(out, "{}", self.text())?;
+        files.iter().try_for_each(|file| self.write(file))?;
+        Ok(self.conclusion().is_passed())
+    }
+
+    fn conclusion(&self) -> Conclusion {
         if !self.has_kept_guarantees() {
             Conclusion::Violated
         } else if !self.missed().is_empty() {
@@ -194,7 +205,7 @@ impl Report {
         })
     }
 
-    pub(super) fn text(&self) -> String {
+    fn text(&self) -> String {
         let [median, p99] = self.lag_ms;
         let mut notes = vec![format!(
             "with {} ms of delay each way, the standby's lag was {median} ms (median) and {p99} ms (p99)",
@@ -205,7 +216,7 @@ impl Report {
         terminal_text(&self.facts(), &self.results(), &notes, &self.conclusion().line(&self.load))
     }
 
-    pub(super) fn write(&self, file: &ReportFile) -> Result<()> {
+    fn write(&self, file: &ReportFile) -> Result<()> {
         file.write(&match file.format {
             ReportFormat::Html => self.page(),
             ReportFormat::Json => self.document(),
