@@ -1,5 +1,7 @@
 //! `outcry drill` and `outcry cluster --demo` as processes: both start more of this very program.
 
+pub(super) mod drill_result;
+
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
@@ -10,6 +12,7 @@ use sdk::{Credentials, Rest};
 use serde_json::{Value, json};
 use test_support::{TIMEOUT, until};
 
+use self::drill_result::run_drill;
 use super::child::{Process, command, read_env};
 use super::http::{Http, Reply, rest};
 
@@ -23,16 +26,22 @@ fn outcry(folder: &Path, arguments: &[&str]) -> Command {
 #[test]
 fn a_standby_takes_over_from_a_cluster_and_gives_it_back_under_load() {
     let folder = tempfile::tempdir().unwrap();
-    let report = folder.path().join("report.json");
     let mut drill = outcry(folder.path(), &["drill", "standby", "--nodes", "3", "--load", "200"]);
-    let ended = drill.arg("--report").arg(&report).output().unwrap();
-    let said = String::from_utf8_lossy(&ended.stderr);
-    assert!(ended.status.success(), "{}{said}", String::from_utf8_lossy(&ended.stdout));
-    let report: Value = serde_json::from_slice(&fs::read(report).unwrap()).unwrap();
+    let report = run_drill(&mut drill);
     for check in ["lost.json", "reboot", "reported loss", "ids", "switchover", "logs"] {
         assert_eq!(result_of(&report, check), Some("passed"), "{report}");
     }
-    assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 1, "more than the report is left");
+    assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 0, "the drill has left files");
+}
+
+#[test]
+fn a_drill_that_misses_its_rto_fails_and_loses_nothing() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut drill = outcry(folder.path(), &["drill", "failover", "--runs", "1", "--load", "100"]);
+    // No node restarts within a microsecond.
+    let report = run_drill(drill.args(["--nodes", "1", "--rto", "1us"]));
+    assert_eq!(report["faults"][0]["recovery"]["rtoUs"], 1);
+    assert_eq!(report["isPassed"], false);
 }
 
 /// The result of one of the report's other checks.
@@ -47,12 +56,8 @@ fn a_leaders_wrong_clock_does_not_move_log_time() {
         return test_support::skip("libfaketime", "it is not installed; .ci/tools installs it");
     }
     let folder = tempfile::tempdir().unwrap();
-    let report = folder.path().join("report.json");
     let mut drill = outcry(folder.path(), &["drill", "failover", "--runs", "1", "--load", "100"]);
-    let ended = drill.args(["--fault", "clock", "--report"]).arg(&report).output().unwrap();
-    let said = String::from_utf8_lossy(&ended.stderr);
-    assert!(ended.status.success(), "{}{said}", String::from_utf8_lossy(&ended.stdout));
-    let report: Value = serde_json::from_slice(&fs::read(report).unwrap()).unwrap();
+    let report = run_drill(drill.args(["--fault", "clock"]));
     assert_eq!(result_of(&report, "FIX session"), Some("passed"), "{report}");
     assert_eq!(report["faults"][0]["fault"], "wrong clock");
 }

@@ -4,11 +4,12 @@ use std::fs;
 
 use super::child::{PROGRAM, TOKEN, command};
 use super::cluster::three;
+use super::nodes::drill_result::run_drill;
 
 const EXAMPLE: &str = include_str!("../../../../packages/deploy/drill-cluster.toml");
 
 #[test]
-fn the_manuals_copy_passes_and_a_command_without_effect_fails() {
+fn the_manuals_copy_loses_nothing_and_a_command_without_effect_fails() {
     let folder = tempfile::tempdir().unwrap();
     let (settings, servers) = three(folder.path(), |setting| setting);
     let logs = EXAMPLE.split_once("logs = \"\"\"").unwrap().1.split_once("\"\"\"").unwrap().0;
@@ -27,12 +28,11 @@ fn the_manuals_copy_passes_and_a_command_without_effect_fails() {
     let drill = |fault: &str| {
         let mut drill =
             command(&["drill", "failover", "--runs", "1", "--load", "100", "--fault", fault]);
-        let ended =
-            drill.arg("--cluster").arg(&file).env("TMPDIR", folder.path()).output().unwrap();
-        (ended.status.success(), String::from_utf8([ended.stdout, ended.stderr].concat()).unwrap())
+        drill.arg("--cluster").arg(&file).env("TMPDIR", folder.path());
+        drill
     };
-    let (is_passed, text) = drill("transfer");
-    assert!(is_passed, "{text}");
-    let (is_passed, text) = drill("kill");
-    assert!(!is_passed && text.contains("it had no effect"), "{text}");
+    run_drill(&mut drill("transfer"));
+    let ended = drill("kill").output().unwrap();
+    let text = String::from_utf8([ended.stdout, ended.stderr].concat()).unwrap();
+    assert!(!ended.status.success() && text.contains("it had no effect"), "{text}");
 }
