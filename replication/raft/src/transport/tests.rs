@@ -13,6 +13,8 @@ const LIMIT: Duration = Duration::from_secs(20);
 struct Node {
     transport: Transport,
     events: Vec<(u32, OwnedEvent)>,
+    /// Without them, silence ends no link and no handshake, however long a busy machine holds up the test.
+    has_timeouts: bool,
 }
 
 #[derive(Debug, Clone, PartialEq)]
@@ -24,8 +26,11 @@ enum OwnedEvent {
 
 impl Node {
     fn poll_once(&mut self) {
-        let Node { transport, events } = self;
-        transport.wait(Duration::from_millis(1)).unwrap();
+        self.transport.wait(Duration::from_millis(1)).unwrap();
+        if !self.has_timeouts {
+            self.start_timeouts_at(Instant::now() + LIMIT);
+        }
+        let Node { transport, events, .. } = self;
         let take = |from: NodeId, arrival: LinkEvent<'_>| {
             let arrival = match arrival {
                 LinkEvent::Linked => OwnedEvent::Linked,
@@ -36,6 +41,20 @@ impl Node {
             Ok::<(), Infallible>(())
         };
         let Ok(()) = transport.receive(take);
+    }
+
+    fn set_timeouts(&mut self, has_timeouts: bool) {
+        self.has_timeouts = has_timeouts;
+        self.start_timeouts_at(Instant::now());
+    }
+
+    fn start_timeouts_at(&mut self, start: Instant) {
+        for link in self.transport.peers.iter_mut().filter_map(|peer| peer.link.as_mut()) {
+            link.received_at = start;
+        }
+        for pending in &mut self.transport.pending_links {
+            pending.since = start;
+        }
     }
 
     fn count(&self, wanted: &OwnedEvent) -> usize {
@@ -84,7 +103,7 @@ fn options(listeners: &[TcpListener], at: usize, cluster: u128, secret: &str) ->
 
 fn start(listener: &TcpListener, options: TransportOptions) -> Node {
     let transport = Transport::new(listener.try_clone().unwrap(), options).unwrap();
-    Node { transport, events: Vec::new() }
+    Node { transport, events: Vec::new(), has_timeouts: false }
 }
 
 fn linked(count: usize, encryption: Encryption) -> (Vec<TcpListener>, Vec<Node>) {
@@ -132,11 +151,9 @@ fn the_end_of_a_process_is_seen_and_its_next_start_too() {
         let rest = nodes.len() - 1;
         drop(nodes.remove(at));
         nodes.iter_mut().for_each(|node| node.events.clear());
-        let began = Instant::now();
-        until(&mut nodes, "its end", |nodes| {
+        until(&mut nodes, "its end, without a timeout", |nodes| {
             nodes.iter().all(|node| node.count(&OwnedEvent::Ended) > 0)
         });
-        assert!(began.elapsed() < IDLE_TIMEOUT, "by the end of its link, not by its silence");
         nodes.insert(at, node(&listeners, at, 7, "secret"));
         until(&mut nodes, "links", |nodes| nodes[at].count(&OwnedEvent::Linked) == rest);
     }
@@ -243,10 +260,12 @@ fn unauthenticated_connections_are_limited_in_time_and_number() {
     let mut last = strangers.pop().unwrap();
     last.read(&mut nodes, HELLO_LENGTH).unwrap();
     assert!(nodes[0].transport.pending_links.len() <= UNAUTHENTICATED_MAX);
+    nodes[0].set_timeouts(true);
     assert_eq!(last.read(&mut nodes, 1), None, "silent for too long");
     for stranger in &mut strangers {
         assert_eq!(stranger.read(&mut nodes, HELLO_LENGTH + 1), None, "closed after the hello");
     }
+    nodes[0].set_timeouts(false);
     RawPeer::dial(&listeners[0]).link(&mut nodes);
 }
 
@@ -282,26 +301,39 @@ fn a_peer_that_takes_nothing_is_given_up() {
 }
 
 #[test]
-fn silence_ends_a_link_and_having_nothing_to_say_does_not() {
-    let listeners = listeners(3);
-    let mut nodes = vec![node(&listeners, 0, 7, "secret"), node(&listeners, 2, 7, "secret")];
-    until(&mut nodes, "a link", |nodes| nodes[0].events == [(3, OwnedEvent::Linked)]);
+fn silence_ends_a_link() {
+    let (listeners, mut nodes) = first_node_only();
     let mut silent = RawPeer::dial(&listeners[0]);
     silent.link(&mut nodes);
+    until(&mut nodes, "a link", |nodes| nodes[0].events == [(2, OwnedEvent::Linked)]);
+    let began = Instant::now();
+    nodes[0].set_timeouts(true);
     until(&mut nodes, "its end", |nodes| nodes[0].events.contains(&(2, OwnedEvent::Ended)));
-    assert!(!nodes[0].events.contains(&(3, OwnedEvent::Ended)));
+    assert!(began.elapsed() >= IDLE_TIMEOUT);
+}
+
+#[test]
+fn a_node_with_nothing_to_say_is_not_silent() {
+    assert!(2 * HEARTBEAT_INTERVAL < IDLE_TIMEOUT);
+    let (_listeners, mut nodes) = linked(2, Encryption::Off);
+    for _ in 0..3 {
+        nodes[0].poll_once();
+        // Each poll moves this time into the future, and only bytes from the peer bring it back.
+        until(&mut nodes, "a heartbeat", |nodes| {
+            let link = nodes[0].transport.peers[0].link.as_ref().unwrap();
+            link.received_at <= Instant::now()
+        });
+    }
+    assert_eq!(nodes[0].events, [(2, OwnedEvent::Linked)]);
 }
 
 #[test]
 fn a_second_process_with_a_nodes_number_is_reported_and_links_when_the_first_has_ended() {
     let (listeners, mut nodes) = linked(2, Encryption::Off);
     nodes.push(node(&listeners, 1, 7, "secret"));
-    // On a busy machine the link may time out and go to the other one.
-    let is_duplicate =
-        |it: &Node| it.transport.rejection(NodeId(1)) == Some(LinkRejection::DuplicateHere);
     until(&mut nodes, "both sides report it", |nodes| {
         nodes[0].transport.rejection(NodeId(2)) == Some(LinkRejection::DuplicateThere)
-            && nodes[1..].iter().any(is_duplicate)
+            && nodes[2].transport.rejection(NodeId(1)) == Some(LinkRejection::DuplicateHere)
     });
     nodes.remove(1);
     until(&mut nodes, "the other one has the link", |nodes| {

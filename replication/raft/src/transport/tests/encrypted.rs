@@ -105,6 +105,8 @@ fn a_changed_bit_ends_the_link_and_a_new_one_is_made() {
     pair.flips_a_bit = true;
     pair.until("the end", |nodes| nodes[0].count(&OwnedEvent::Ended) > 0);
     assert_eq!(pair.nodes[0].messages(2), Vec::<Vec<u8>>::new());
+    // The proxy does not pass on the end of a connection.
+    pair.nodes[1].set_timeouts(true);
     pair.exchange();
 }
 
@@ -153,6 +155,7 @@ fn stalled_tls_handshakes_keep_no_node_out_and_are_closed() {
     let stalled: Vec<RawPeer> = (0..2 * UNAUTHENTICATED_MAX).map(stall).collect();
     nodes.push(start(&listeners[1], options(1)));
     until(&mut nodes, "a link", |nodes| nodes[0].transport.is_encrypted(NodeId(2)));
+    nodes[0].set_timeouts(true);
     for mut peer in stalled {
         assert_eq!(peer.read(&mut nodes, 1), None);
     }
