@@ -32,7 +32,7 @@ pub struct Arguments {
     rounds: u64,
     /// Another build of `outcry`, whose rounds alternate with those of this one
     #[arg(long, value_name = "BINARY")]
-    against: Option<PathBuf>,
+    pub against: Option<PathBuf>,
 }
 
 struct Measured {

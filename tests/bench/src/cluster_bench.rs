@@ -1,11 +1,13 @@
 //! Benchmark of a three-node cluster against a single node, with the same commands, all on this machine.
+//! It also times the failovers.
 
 use std::net::SocketAddr;
+use std::path::PathBuf;
 use std::thread;
 use std::time::{Duration, Instant};
 
 use bus::Readers;
-use clap::Parser;
+use clap::{Parser, ValueEnum};
 use node::{
     ClusterConfig, ClusterView, Links, Node, NodeOptions, RunningNode, WaitStrategy, begin_cluster,
 };
@@ -17,7 +19,7 @@ use workload::QUANTILE_NAMES;
 use crate::measurements::{Measurements, median};
 use crate::pipeline::{self, Folders, RING_BYTES, Sender, drive, hash_after, threads};
 use crate::tape::{Length, Tape};
-use crate::{Result, machine};
+use crate::{Result, failover, machine};
 
 const NODES: usize = 3;
 /// The longest wait for the nodes.
@@ -36,6 +38,20 @@ pub struct Arguments {
     seed: u64,
     #[arg(long, default_value_t = 3)]
     rounds: usize,
+    /// Run only this part
+    #[arg(long, value_name = "PART")]
+    only: Option<Part>,
+    /// Another build of `outcry`, for the part `failover`
+    #[arg(long, value_name = "FILE")]
+    pub program: Option<PathBuf>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+enum Part {
+    /// Three nodes beside one
+    Throughput,
+    /// The drills; fails if the outages of a fault exceed 8.64 seconds
+    Failover,
 }
 
 /// The results for one cluster size.
@@ -48,7 +64,17 @@ struct ClusterResults {
 
 /// Runs the benchmark and passes each line of output to `print`.
 pub fn run(arguments: &Arguments, print: &mut dyn FnMut(&str)) -> Result<()> {
-    let Arguments { commands, latency, seed, rounds } = *arguments;
+    if arguments.only != Some(Part::Failover) {
+        compare_throughput(arguments, print)?;
+    }
+    if arguments.only != Some(Part::Throughput) {
+        failover::run(arguments.program.as_deref(), print)?;
+    }
+    Ok(())
+}
+
+fn compare_throughput(arguments: &Arguments, print: &mut dyn FnMut(&str)) -> Result<()> {
+    let Arguments { commands, latency, seed, rounds, .. } = *arguments;
     print(&format!(
         "{NODES} nodes beside one, all on this machine: {}; {rounds} rounds, medians; one producer, \
          {commands} commands; round trips with one in flight",
@@ -200,7 +226,14 @@ mod tests {
 
     #[test]
     fn three_nodes_respond_like_a_single_node() {
-        let arguments = Arguments { commands: 2_000, latency: 20, seed: 7, rounds: 1 };
+        let arguments = Arguments {
+            commands: 2_000,
+            latency: 20,
+            seed: 7,
+            rounds: 1,
+            only: Some(Part::Throughput),
+            program: None,
+        };
         let mut lines = Vec::new();
         run(&arguments, &mut |line| lines.push(line.to_owned())).unwrap();
         assert_eq!(lines.len(), 9, "{lines:#?}");

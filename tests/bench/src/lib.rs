@@ -1,13 +1,15 @@
 //! Benchmarks of the engine alone and of the full pipeline: workloads, throughput and percentiles.  They
-//! assert that the work was done correctly: trades, volumes and hashes. They never assert a speed, because it
-//! depends on the machine and on its other load.
+//! assert that the work was done correctly: trades, volumes and hashes. They assert no speed, because it
+//! depends on the machine and on its other load. The one exception is the downtime budget of a failover.
 
 pub mod backtest_bench;
 pub mod book;
+pub mod builds;
 pub mod cluster_bench;
 pub mod contest;
 pub mod day;
 pub mod engine_bench;
+mod failover;
 pub mod futures_bench;
 pub mod instructions;
 pub mod latency;

@@ -5,6 +5,7 @@ use std::process::Command;
 use std::thread::available_parallelism;
 use std::time::Duration;
 
+use cli_support::build_profile;
 use load::CpuTime;
 use serde_json::{Value, json};
 
@@ -29,7 +30,7 @@ fn is_real_time() -> Option<bool> {
     Some(matches!(policy, "1" | "2"))
 }
 
-/// Machine, commit and date, for a run whose results are saved.
+/// Machine, commit, build and date, for a run whose results are saved.
 pub fn facts() -> Value {
     let cores = available_parallelism().map_or(0, usize::from);
     let processors = fs::read_to_string("/proc/cpuinfo").unwrap_or_default();
@@ -45,6 +46,7 @@ pub fn facts() -> Value {
     json!({
         "date": output_of("date", &["-u", "+%Y-%m-%dT%H:%M:%SZ"]),
         "commit": commit,
+        "build": build_profile::NAME,
         "is_changed": is_changed.map(|files| !files.is_empty()),
         "processor": model.map(|(_, model)| model),
         "cores": cores,

@@ -1,24 +1,25 @@
 //! `cargo xtask bench …`: one command for each part of docs/reference/benchmarks.md.
 #![allow(clippy::print_stdout, clippy::print_stderr, reason = "a tool talks to its terminal")]
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use bench::workload::{FULL_SIZE, Mix, Workload};
 use bench::{
-    Result, backtest_bench, cluster_bench, day, engine_bench, futures_bench, latency, order, peak,
-    reads, restart_bench, wires,
+    Result, backtest_bench, builds, cluster_bench, day, engine_bench, futures_bench, latency,
+    order, peak, reads, restart_bench, wires,
 };
 use clap::Parser;
+use cli_support::build_profile;
 
-/// Measures; asserts only that the work was done right.
+/// Measures; asserts only that the work was done right, and that failovers stay within their budget.
 #[derive(Debug, Parser)]
 enum Arguments {
     /// The engine alone on a random market and, beside a naive book, on mixes of operations
     Engine(engine_bench::Arguments),
     /// Orders on a contract beside the same orders on spot, and mark updates
     Futures(futures_bench::Arguments),
-    /// Three nodes that share one log, beside one that is alone
+    /// Three nodes that share one log, beside one that is alone; and the outages of the drills
     Cluster(cluster_bench::Arguments),
     /// The time of a bot's order and trade on the demo, with and without --low-latency, beside an echo server
     Latency(latency::Arguments),
@@ -47,6 +48,27 @@ enum Arguments {
     },
 }
 
+impl Arguments {
+    /// The build of `outcry` that the user has named.
+    fn program(&self) -> Option<&Path> {
+        match self {
+            Arguments::Cluster(arguments) => arguments.program.as_deref(),
+            Arguments::Latency(arguments) => arguments.program.as_deref(),
+            Arguments::Order(arguments) => arguments.program.as_deref(),
+            Arguments::Peak(arguments) => arguments.program.as_deref(),
+            Arguments::Day(arguments) => arguments.program.as_deref(),
+            Arguments::Close(arguments) => arguments.program.as_deref(),
+            Arguments::Restart(arguments) => arguments.program.as_deref(),
+            Arguments::Backtest(arguments) => arguments.against.as_deref(),
+            Arguments::Reads(arguments) => arguments.program.as_deref(),
+            Arguments::Engine(_)
+            | Arguments::Futures(_)
+            | Arguments::Wires(_)
+            | Arguments::Operations { .. } => None,
+        }
+    }
+}
+
 /// The same allocator as `outcry`.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
@@ -63,6 +85,7 @@ fn main() -> ExitCode {
 
 fn run(arguments: Arguments) -> Result<()> {
     let print = &mut |line: &str| println!("{line}");
+    name_development_builds(&arguments, print)?;
     match arguments {
         Arguments::Engine(arguments) => engine_bench::run(&arguments, Vec::new(), print),
         Arguments::Futures(arguments) => futures_bench::run(&arguments, print),
@@ -80,4 +103,24 @@ fn run(arguments: Arguments) -> Result<()> {
             Ok(std::fs::write(file, Workload::generate(mix, operations).encode())?)
         }
     }
+}
+
+/// Without `--program`, a benchmark runs the `outcry` beside this executable, which is of the same build.
+fn name_development_builds(arguments: &Arguments, print: &mut dyn FnMut(&str)) -> Result<()> {
+    let program = arguments.program();
+    let depends_on_own_build = match arguments {
+        Arguments::Operations { .. } => false,
+        // It counts only the instructions of the server.
+        Arguments::Order(_) => program.is_none(),
+        _ => true,
+    };
+    if depends_on_own_build && let Some(notice) = build_profile::NOTICE {
+        print(&format!("bench: {notice}"));
+    }
+    if let Some(program) = program
+        && let Some(notice) = builds::notice_of(program)?
+    {
+        print(&format!("{}: {notice}", program.display()));
+    }
+    Ok(())
 }

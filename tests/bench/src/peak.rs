@@ -51,7 +51,7 @@ pub struct Arguments {
     once: bool,
     /// Measure this build of `outcry` instead of the bench's own
     #[arg(long, value_name = "BINARY")]
-    program: Option<PathBuf>,
+    pub program: Option<PathBuf>,
     /// A setting of the server
     #[arg(long, value_name = "KEY=VALUE")]
     set: Vec<String>,

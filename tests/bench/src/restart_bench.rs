@@ -37,7 +37,7 @@ pub struct Arguments {
     rounds: u8,
     /// Measure this build of `outcry` instead of the bench's own
     #[arg(long)]
-    program: Option<PathBuf>,
+    pub program: Option<PathBuf>,
 }
 
 /// Fills an exchange with orders, then kills and restarts it repeatedly.

@@ -25,7 +25,7 @@ use crate::{Result, machine};
 pub struct Arguments {
     /// Measure this build of `outcry` instead of the bench's own
     #[arg(long, value_name = "BINARY")]
-    program: Option<PathBuf>,
+    pub program: Option<PathBuf>,
     /// Requests a second; may be repeated
     #[arg(long = "rate", default_values_t = [5_000, 43_000])]
     #[arg(value_parser = clap::value_parser!(u64).range(100..=200_000))]

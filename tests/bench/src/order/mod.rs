@@ -55,7 +55,7 @@ pub struct Arguments {
     via: Vec<Via>,
     /// Measure this build of `outcry` instead of the bench's own
     #[arg(long, value_name = "BINARY")]
-    program: Option<PathBuf>,
+    pub program: Option<PathBuf>,
     /// Run the short form, and fail if a total is 2 % above the one in this file, or a logged order costs too much
     #[arg(long, value_name = "FILE", conflicts_with = "record")]
     check: Option<PathBuf>,

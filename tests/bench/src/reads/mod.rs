@@ -81,7 +81,7 @@ pub struct Arguments {
     distinct: bool,
     /// Measure this build of `outcry` instead of the bench's own
     #[arg(long)]
-    program: Option<PathBuf>,
+    pub program: Option<PathBuf>,
 }
 
 /// An exchange that is read.

@@ -34,7 +34,7 @@ pub struct Arguments {
     orders: usize,
     /// Another build of outcry
     #[arg(long)]
-    program: Option<PathBuf>,
+    pub program: Option<PathBuf>,
 }
 
 pub fn run(arguments: &Arguments, print: &mut dyn FnMut(&str)) -> Result<()> {
