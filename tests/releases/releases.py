@@ -6,7 +6,7 @@ from pathlib import Path
 
 EXTERNAL_CHECK = Path(os.environ.get("OUTCRY_RELEASE_CHECK", ""))
 FOLDER = Path(__file__).parent
-RELEASES = ["0.1", "0.2", "0.3", "0.4", "0.5", "0.6", "0.7", "0.8", "0.9", "0.10", "0.11"]
+RELEASES = ["0.1", "0.2", "0.3", "0.4", "0.5", "0.6", "0.7", "0.8", "0.9", "0.10", "0.11", "0.12"]
 
 
 def since(first: str) -> list[str]:

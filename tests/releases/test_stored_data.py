@@ -5,13 +5,14 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 
 import pytest
-from facts import read_facts
+from facts import SYMBOL, read_facts
 from releases import FOLDER, RELEASES, read, since, unpack
 from support.exchange import demo, launch, reserved_port, serve
 from support.rest import Admin, Rest
 from support.wait import until
 
 PREVIOUS_RULES = 21
+IDS_SKIPPED = 10**12
 SERVED = [
     *((release, name) for release in RELEASES for name in ["serve", "killed"]),
     *((release, "promoted") for release in since("0.5")),
@@ -107,7 +108,11 @@ def assert_stored_state(release, name, base_url, env):
         actual = read_facts(base_url, env, with_futures=False, symbol="STK001")
     else:
         actual = read_facts(base_url, env, with_futures=release in since("0.3"))
-    for key, expected in json.loads(read(release, f"{name}.facts.json")).items():
+    stored = json.loads(read(release, f"{name}.facts.json"))
+    if name == "killed" and release in since("0.12"):
+        # The folder has the file `unsynced` of another boot, so the start assumes a power failure and skips ids.
+        stored[f"depth {SYMBOL}"]["lastUpdateId"] += IDS_SKIPPED
+    for key, expected in stored.items():
         if key == "symbols" or key.startswith("account "):
             # The demo of a later version may have more symbols and assets.
             for row in expected:
