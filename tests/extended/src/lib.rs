@@ -6,6 +6,7 @@
 
 mod capture;
 mod deploy;
+mod drill;
 mod exchange_info;
 mod feed_captures;
 mod mirror;

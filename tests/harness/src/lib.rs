@@ -11,6 +11,7 @@ pub mod backtest;
 pub mod checked_book;
 pub mod child;
 pub mod cluster;
+pub mod drills;
 pub mod history_model;
 pub mod http;
 pub mod itch_audit;

@@ -42,6 +42,7 @@ mod scratch;
 mod setup;
 mod standby;
 mod tap;
+pub mod testing;
 mod traders;
 mod unknown_orders;
 mod verdict;

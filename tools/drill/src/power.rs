@@ -26,7 +26,7 @@ const WAIT_MAX: Duration = Duration::from_secs(3);
 const POLL_INTERVAL: Duration = Duration::from_millis(8);
 
 /// Fails with the reason if this machine cannot simulate a power failure.
-pub(crate) fn check_possible() -> Result<()> {
+pub fn check_possible() -> Result<()> {
     let folder = scratch::temporary_folder()?;
     unsynced::probe(folder.path()).map_err(|error| {
         anyhow!("{error}; it needs Linux 6.5, and TMPDIR on a file system such as ext4 or XFS")
@@ -92,7 +92,8 @@ fn act_on_all(
     (1..=nodes.client().count()).try_for_each(|node| nodes.act(node, action, interrupt_check))
 }
 
-fn discard_unsynced(files: &[PathBuf]) -> Result<()> {
+/// Leaves in these files only what a power failure would.
+pub fn discard_unsynced(files: &[PathBuf]) -> Result<()> {
     let mut changed = Vec::new();
     for path in files {
         let is_log = is_segment(path, LogKind::Commands) || is_segment(path, LogKind::Events);
@@ -113,7 +114,7 @@ fn is_segment(path: &Path, kind: LogKind) -> bool {
 }
 
 /// It follows no link, so it stays in the folder. A running node may delete files meanwhile.
-fn files_below(folder: &Path) -> Vec<PathBuf> {
+pub fn files_below(folder: &Path) -> Vec<PathBuf> {
     let mut files = Vec::new();
     for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
         match entry.file_type() {
@@ -123,39 +124,4 @@ fn files_below(folder: &Path) -> Vec<PathBuf> {
         }
     }
     files
-}
-
-#[cfg(test)]
-mod tests {
-    use std::os::unix::fs::FileExt;
-
-    use super::*;
-
-    #[test]
-    fn what_was_synced_survives_and_what_was_only_written_does_not() {
-        if let Err(error) = check_possible() {
-            return test_support::skip("cachestat", &error.to_string());
-        }
-        // No page is larger, and no folio.
-        const STEP: usize = 2 << 20;
-        let folder = scratch::temporary_folder().unwrap();
-        let path = |name: &str| folder.path().join(name);
-        let segment = LogKind::Commands.file_name(1);
-        for (name, synced) in [(&*segment, vec![0; 2 * STEP]), ("overwritten", vec![3; 2 * STEP])] {
-            let file = File::create(path(name)).unwrap();
-            file.write_all_at(&synced, 0).unwrap();
-            file.write_all_at(b"synced", 0).unwrap();
-            file.sync_all().unwrap();
-            file.write_all_at(&vec![1; 2 * STEP - 6], 6).unwrap();
-        }
-        fs::write(path("new"), "never synced").unwrap();
-
-        discard_unsynced(&files_below(folder.path())).unwrap();
-
-        let log = fs::read(path(&segment)).unwrap();
-        assert!(log.starts_with(b"synced") && log[STEP..] == vec![0; STEP]);
-        let overwritten = fs::read(path("overwritten")).unwrap();
-        assert!(overwritten.len() == 2 * STEP && !overwritten.contains(&0));
-        assert_eq!(fs::read(path("new")).unwrap(), b"");
-    }
 }

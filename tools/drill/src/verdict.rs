@@ -7,7 +7,7 @@ pub(crate) struct Check {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Verdict {
+pub enum Verdict {
     /// With a sentence about what was seen.
     Passed(String),
     /// With a sentence for each violation.
@@ -32,7 +32,7 @@ impl Verdict {
         }
     }
 
-    pub(crate) fn failures(&self) -> &[String] {
+    pub fn failures(&self) -> &[String] {
         if let Verdict::Failed(lines) = self { lines } else { &[] }
     }
 }

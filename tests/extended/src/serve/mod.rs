@@ -9,6 +9,7 @@ mod low_latency;
 mod manual;
 mod metrics;
 mod modes;
+mod nodes;
 mod report;
 mod standby;
 mod stock_candles;

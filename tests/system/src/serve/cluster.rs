@@ -22,7 +22,6 @@ use store::segment::LogKind;
 use test_support::{pause, until};
 
 use super::child::{Server, Setting};
-pub(super) use harness::cluster::three;
 
 const KILLS: usize = 6;
 /// Clients per node, so that several orders are in flight when it dies.

@@ -90,9 +90,4 @@ mod users;
 mod web_ui;
 mod websocket_bot;
 
-use harness::{api, http, socket};
-
-mod child {
-    pub(super) use harness::child::*;
-    pub(super) const PROGRAM: &str = env!("CARGO_BIN_EXE_outcry");
-}
+use harness::{api, child, http, socket};

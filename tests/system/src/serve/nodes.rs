@@ -1,27 +1,17 @@
 //! `outcry drill` and `outcry cluster --demo` as processes: both start more of this very program.
 
-pub(super) mod drill_result;
-
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
-use std::process::{Command, Stdio};
 
+use harness::drills::{outcry, result_of, run_drill};
 use rustix::process::{Pid, Signal, kill_process, test_kill_process};
 use sdk::{Credentials, Rest};
 use serde_json::{Value, json};
 use test_support::{TIMEOUT, until};
 
-use self::drill_result::run_drill;
-use super::child::{Process, command, read_env};
+use super::child::{Process, read_env};
 use super::http::{Http, Reply, rest};
-
-/// This program, with temporary files in `folder`.
-fn outcry(folder: &Path, arguments: &[&str]) -> Command {
-    let mut command = command(arguments);
-    command.env("TMPDIR", folder).stdin(Stdio::null());
-    command
-}
 
 #[test]
 fn a_standby_takes_over_from_a_cluster_and_gives_it_back_under_load() {
@@ -35,6 +25,14 @@ fn a_standby_takes_over_from_a_cluster_and_gives_it_back_under_load() {
 }
 
 #[test]
+fn a_failover_drill_kills_the_leader_and_loses_nothing() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut drill = outcry(folder.path(), &["drill", "failover", "--runs", "1", "--load", "100"]);
+    let report = run_drill(&mut drill);
+    assert_eq!(report["faults"][0]["fault"], "leader killed");
+}
+
+#[test]
 fn a_drill_that_misses_its_rto_fails_and_loses_nothing() {
     let folder = tempfile::tempdir().unwrap();
     let mut drill = outcry(folder.path(), &["drill", "failover", "--runs", "1", "--load", "100"]);
@@ -42,24 +40,6 @@ fn a_drill_that_misses_its_rto_fails_and_loses_nothing() {
     let report = run_drill(drill.args(["--nodes", "1", "--rto", "1us"]));
     assert_eq!(report["faults"][0]["recovery"]["rtoUs"], 1);
     assert_eq!(report["isPassed"], false);
-}
-
-/// The result of one of the report's other checks.
-fn result_of<'a>(report: &'a Value, check: &str) -> Option<&'a str> {
-    report["checks"].as_array()?.iter().find(|it| it["name"] == check)?["result"].as_str()
-}
-
-/// The acceptance suite `drills` has the other faults. Its static program cannot load libfaketime.
-#[test]
-fn a_leaders_wrong_clock_does_not_move_log_time() {
-    if platform::faketime::find_library().unwrap().is_none() {
-        return test_support::skip("libfaketime", "it is not installed; .ci/tools installs it");
-    }
-    let folder = tempfile::tempdir().unwrap();
-    let mut drill = outcry(folder.path(), &["drill", "failover", "--runs", "1", "--load", "100"]);
-    let report = run_drill(drill.args(["--fault", "clock"]));
-    assert_eq!(result_of(&report, "FIX session"), Some("passed"), "{report}");
-    assert_eq!(report["faults"][0]["fault"], "wrong clock");
 }
 
 /// A demo that ends with the test.
@@ -156,5 +136,8 @@ fn a_demo_goes_on_without_its_leader_and_starts_it_again() {
     until("the node that was killed", || demo.process_of(2).is_some_and(|it| it != before));
     let nodes = demo.nodes();
     demo.process.kill();
-    until("their end", || nodes.iter().all(|node| test_kill_process(*node).is_err()));
+    // The first process of a container may never wait for orphans, which then stay as zombies.
+    let has_ended =
+        |node: &Pid| platform::process::start_time(node.as_raw_pid().cast_unsigned()).is_none();
+    until("their end", || nodes.iter().all(has_ended));
 }

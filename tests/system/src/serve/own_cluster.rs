@@ -2,9 +2,10 @@
 
 use std::fs;
 
-use super::child::{PROGRAM, TOKEN, command};
-use super::cluster::three;
-use super::nodes::drill_result::run_drill;
+use harness::cluster::three;
+use harness::drills::run_drill;
+
+use super::child::{TOKEN, command, program};
 
 const EXAMPLE: &str = include_str!("../../../../packages/deploy/drill-cluster.toml");
 
@@ -13,8 +14,9 @@ fn the_manuals_copy_loses_nothing_and_a_command_without_effect_fails() {
     let folder = tempfile::tempdir().unwrap();
     let (settings, servers) = three(folder.path(), |setting| setting);
     let logs = EXAMPLE.split_once("logs = \"\"\"").unwrap().1.split_once("\"\"\"").unwrap().0;
-    let logs =
-        logs.replace("ssh host1", "sh -c").replace("outcry backup", &format!("{PROGRAM} backup"));
+    let logs = logs
+        .replace("ssh host1", "sh -c")
+        .replace("outcry backup", &format!("{} backup", program()));
     let mut text = format!("token = \"{TOKEN}\"\nsymbol = \"LTCUSDT\"\n");
     for (setting, server) in settings.iter().zip(&servers) {
         let logs = logs.replace("/var/lib/outcry", setting.data().to_str().unwrap());

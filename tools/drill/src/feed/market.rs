@@ -16,7 +16,7 @@ const RESTING_ORDERS: u64 = 3;
 const RETRY_DELAY: Duration = Duration::from_millis(50);
 
 /// The price levels of bids and of asks, the best first.
-pub(super) type Depth = [Vec<(Price, Amount)>; 2];
+pub type Depth = [Vec<(Price, Amount)>; 2];
 
 pub(crate) struct Market {
     /// `http://host:port` of each node.

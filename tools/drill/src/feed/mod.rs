@@ -21,8 +21,9 @@ use sdk::Credentials;
 
 use crate::cluster::InterruptCheck;
 use crate::verdict::{Check, Verdict};
+pub use market::Depth;
 use market::Market;
-use receiver::Receiver;
+pub use receiver::Receiver;
 
 /// The time within which the receiver must have a message, and each node must retransmit it.
 const TIMEOUT: Duration = Duration::from_secs(30);

@@ -41,8 +41,9 @@ impl SharedRecord {
     }
 }
 
-pub(crate) struct Receiver {
-    pub(super) record: SharedRecord,
+/// Receives the ITCH feed on a thread of its own, and notes each violation.
+pub struct Receiver {
+    record: SharedRecord,
     servers: Vec<SocketAddr>,
     /// The number of the newest message that the servers were asked for.
     compared_to: u64,
@@ -50,7 +51,7 @@ pub(crate) struct Receiver {
 }
 
 impl Receiver {
-    pub(super) fn start(addresses: Addresses) -> Result<Receiver> {
+    pub fn start(addresses: Addresses) -> Result<Receiver> {
         let (record, servers) = (SharedRecord::default(), addresses.requests.clone());
         let mut sockets =
             Sockets::open(addresses, record.clone()).context("cannot join the ITCH feed")?;
@@ -64,7 +65,7 @@ impl Receiver {
     }
 
     /// Waits until the receiver has a snapshot or a first message.
-    pub(super) fn wait_for_position(
+    pub fn wait_for_position(
         &self,
         timeout: Duration,
         interrupt_check: InterruptCheck<'_>,
@@ -77,9 +78,14 @@ impl Receiver {
         Ok(())
     }
 
+    /// The number of messages that were compared with an earlier copy.
+    pub fn copies(&self) -> u64 {
+        self.record.lock().copies
+    }
+
     /// Requests the recent messages from each node, and compares them with those that were received. A node
     /// must have the newest one. After a restart it may lack older ones.
-    pub(super) fn compare_retransmissions(&mut self, timeout: Duration) -> Result<()> {
+    pub fn compare_retransmissions(&mut self, timeout: Duration) -> Result<()> {
         let mut oldest_end = u64::MAX;
         for &server in &self.servers {
             // Each further wait would take the whole timeout, and the verdict is known.
@@ -106,7 +112,7 @@ impl Receiver {
     }
 
     /// Compares the receiver's book with the depth of each node, and returns the verdict of the whole check.
-    pub(super) fn finish(
+    pub fn finish(
         self,
         symbol: &str,
         nodes: usize,

@@ -4,15 +4,18 @@
 //! the crate `drill` check the limits, and `cargo xtask bench cluster` the real times.
 
 use std::fs;
-use std::process::Command;
+use std::path::Path;
+use std::process::{Command, Stdio};
 
 use serde_json::Value;
+
+use crate::child::command;
 
 /// The daily downtime that 99.99 % allows.
 const BUDGET_US: u64 = 8_640_000;
 
 /// Returns the JSON report. The drill must not have `--aims` or `--rpo`.
-pub(crate) fn run_drill(drill: &mut Command) -> Value {
+pub fn run_drill(drill: &mut Command) -> Value {
     let has_rto = drill.get_args().any(|word| word.to_string_lossy().starts_with("--rto"));
     let folder = tempfile::tempdir().unwrap();
     let files = ["report.json", "report.html"].map(|name| folder.path().join(name));
@@ -45,6 +48,18 @@ pub(crate) fn run_drill(drill: &mut Command) -> Value {
     assert_eq!(report["isPassed"], is_in_time);
     assert!(page.contains(heading), "the page lacks {heading}");
     report
+}
+
+/// This program, with temporary files in `folder`.
+pub fn outcry(folder: &Path, arguments: &[&str]) -> Command {
+    let mut command = command(arguments);
+    command.env("TMPDIR", folder).stdin(Stdio::null());
+    command
+}
+
+/// The result of one of the report's other checks.
+pub fn result_of<'a>(report: &'a Value, check: &str) -> Option<&'a str> {
+    report["checks"].as_array()?.iter().find(|it| it["name"] == check)?["result"].as_str()
 }
 
 /// The rows of the table, with their titles.
