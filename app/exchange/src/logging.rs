@@ -59,8 +59,13 @@ static HIDES_INFO: AtomicBool = AtomicBool::new(false);
 /// The banner's lines on their way to standard output. `None` if they are written directly.
 static BANNER_QUEUE: OnceLock<Option<&LogQueue>> = OnceLock::new();
 
-/// Starts logging. Call it once, at the start of the process; later calls have no effect.
+/// Starts logging, and lets a panic end the process. Call it once, at the start of the process.
 pub fn init() {
+    let print = std::panic::take_hook();
+    std::panic::set_hook(Box::new(move |panic| {
+        print(panic);
+        abort_as_a_release_does();
+    }));
     // For commands that read no configuration, and for the time before it is read.
     if std::env::var("OUTCRY_LOG_FORMAT").is_ok_and(|it| it.trim() == "json") {
         set_format(LogFormat::Json);
@@ -119,6 +124,16 @@ fn print_panic(panic: &PanicHookInfo<'_>) {
         text += &format!("{backtrace}\n");
     }
     write_above(text.as_bytes());
+    abort_as_a_release_does();
+}
+
+/// A release build aborts after a panic. A development build unwinds, because its tests need that, and would go on
+/// without the thread or the task.
+fn abort_as_a_release_does() {
+    if cfg!(panic = "unwind") {
+        flush();
+        std::process::abort();
+    }
 }
 
 /// Writes only warnings and errors from now on, unless `RUST_LOG` is set.

@@ -38,7 +38,6 @@ pub(crate) fn install_hook() {
     INSTALLED.call_once(|| {
         let print = std::panic::take_hook();
         std::panic::set_hook(Box::new(move |panic| {
-            print(panic);
             if let (Some(data), sequence @ 1..) = (FOLDER.take(), SEQUENCE.get()) {
                 let text = format!("{sequence}\n{}\n{panic}\n", program());
                 match fs::write(data.join(NAME), text) {
@@ -49,6 +48,8 @@ pub(crate) fn install_hook() {
                     Err(error) => error!("cannot record command {sequence}: {error}"),
                 }
             }
+            // Last, because it may end the process.
+            print(panic);
         }));
     });
 }

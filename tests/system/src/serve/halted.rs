@@ -1,9 +1,11 @@
 //! Tests a command that makes the engine panic. There must be no crash loop, and after the operator skips the
 //! command every node must continue.
 
+use std::os::unix::process::ExitStatusExt;
+
 use harness::cluster::{is_ready, three};
 use outcry::admin;
-use sdk::Credentials;
+use sdk::{Credentials, Signal};
 use test_support::until;
 
 use super::api::{Trader, rows};
@@ -58,7 +60,7 @@ fn a_single_node_halts_before_the_command_until_it_is_skipped() {
     let setting = Setting::quiet(folder.path(), "");
     let mut server = setting.start();
     let credentials = poison(&server);
-    assert!(!server.process.wait().success());
+    assert_eq!(server.process.wait().signal(), Some(Signal::ABORT.as_raw()));
     let process = setting.spawn();
     until("it names the command", || halted(&process).is_some());
     let (sequence, address) = halted(&process).unwrap();
