@@ -10,7 +10,7 @@ use std::env;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-pub use wait::{TIMEOUT, pause, until};
+pub use wait::{TIMEOUT, pause, until, with_growing_timeout};
 
 /// The seed of random tests unless `OUTCRY_SEED` sets another.
 const DEFAULT_SEED: u64 = 1;

@@ -7,6 +7,7 @@
 //! |---|---|
 //! | waiting for one thing and asserting another | `test_support::until` for the asserted condition itself |
 //! | an upper limit on elapsed time | a setup in which the wrong behavior never ends. Lower limits are safe |
+//! | a client that must act within a short timeout of the server | `with_growing_timeout` |
 //! | a count that is reached in a fixed time | a wait for that count |
 //! | reading a socket until it is silent | a request whose response must follow the messages (`Socket::events_so_far`) |
 //! | finding a free port and binding it later | port 0, or `ReservedPort`. `closed_address` is a port that rejects connections |
@@ -14,6 +15,7 @@
 //! | reading a cluster's leader once | `cluster::leader`, and the long election timeout of `cluster::setting` |
 
 use std::fmt::Display;
+use std::panic::{RefUnwindSafe, catch_unwind};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -44,6 +46,22 @@ pub fn until<C: Condition>(what: &str, mut condition: impl FnMut() -> C) -> C::V
 /// takes much longer, or if nothing else runs during it.
 pub fn pause(duration: Duration) {
     thread::sleep(duration);
+}
+
+/// Runs a test of a server's timeout, in which a healthy client must act within that timeout. No fixed timeout is long
+/// enough for that on a busy machine. So if the test fails, it runs again with a timeout that is four times as long.
+///
+/// # Panics
+/// If the test also fails with the longest of these timeouts that is below a quarter of [`TIMEOUT`].
+pub fn with_growing_timeout(first: Duration, test: impl Fn(Duration) + RefUnwindSafe) {
+    let mut timeout = first;
+    while timeout * 4 < TIMEOUT / 4 {
+        if catch_unwind(|| test(timeout)).is_ok() {
+            return;
+        }
+        timeout *= 4;
+    }
+    test(timeout);
 }
 
 /// What the condition of [`until`] may return.
@@ -81,6 +99,13 @@ impl<T, E: Display> Condition for Result<T, E> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_growing_timeout_passes_a_slow_client_and_fails_a_wrong_server() {
+        let first = Duration::from_secs(1);
+        with_growing_timeout(first, |timeout| assert!(timeout > Duration::from_secs(10)));
+        assert!(catch_unwind(|| with_growing_timeout(first, |_| panic!("wrong"))).is_err());
+    }
 
     #[test]
     fn waiting_ends_at_the_first_call_that_succeeds() {

@@ -3,6 +3,7 @@
 use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::path::Path;
+use std::time::Duration;
 
 use serde_json::{Value, json};
 use test_support::{TIMEOUT, until};
@@ -266,8 +267,13 @@ fn a_recorded_market_accepts_the_machines_clock_and_reports_its_own() {
 
 #[test]
 fn a_message_must_be_short_enough_and_arrive_in_time() {
+    test_support::with_growing_timeout(Duration::from_secs(2), check_long_and_late_messages);
+}
+
+fn check_long_and_late_messages(timeout: Duration) {
     let folder = tempfile::tempdir().unwrap();
-    let server = demo(folder.path()).set("server.idle_timeout_ms", "2000").start();
+    let server =
+        demo(folder.path()).set("server.idle_timeout_ms", &timeout.as_millis().to_string()).start();
     for (input, expected) in [
         ("8=FIX.4.4\x019=99\x0135=A", ""),
         ("8=FIX.4.4\x019=9999999\x01", "25016=-1177"),

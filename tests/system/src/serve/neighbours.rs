@@ -3,6 +3,7 @@
 
 use std::io::{ErrorKind, Read, Write};
 use std::net::TcpStream;
+use std::time::Duration;
 
 use sdk::Message;
 use serde_json::{Value, json};
@@ -41,9 +42,13 @@ fn is_ended(stream: &mut TcpStream) -> bool {
 
 #[test]
 fn partial_requests_lose_their_connections_and_health_has_its_own() {
+    test_support::with_growing_timeout(Duration::from_secs(4), check_partial_requests);
+}
+
+fn check_partial_requests(timeout: Duration) {
     let folder = tempfile::tempdir().unwrap();
     let setting = Setting::quiet(folder.path(), "").set("server.sockets_max", "20");
-    let server = setting.set("server.idle_timeout_ms", "4000").start();
+    let server = setting.set("server.idle_timeout_ms", &timeout.as_millis().to_string()).start();
     let halves = [
         "GET /api/v3/time HTTP/1.1\r\nX: ",
         "POST /api/v3/order HTTP/1.1\r\nHost: x\r\nContent-Length: 60000\r\n\r\n",
@@ -94,8 +99,13 @@ fn a_body_that_ends_early_is_no_body() {
 
 #[test]
 fn a_message_that_is_begun_has_to_end() {
+    test_support::with_growing_timeout(Duration::from_secs(2), check_begun_messages);
+}
+
+fn check_begun_messages(timeout: Duration) {
     let folder = tempfile::tempdir().unwrap();
-    let setting = Setting::quiet(folder.path(), "").set("server.idle_timeout_ms", "2000");
+    let setting = Setting::quiet(folder.path(), "")
+        .set("server.idle_timeout_ms", &timeout.as_millis().to_string());
     let setting = setting.set("server.ping_interval_ms", "500");
     let server = setting.start();
     let mut patient = Socket::open(&server.ws, "/ws-api/v3");

@@ -107,14 +107,15 @@ fn too_long_is_reported(server: &Server) {
     assert!(matches!(ended, ReadResult::Closed(1003, _)), "{ended:?}");
 }
 
-/// Long enough for a busy machine to respond to a ping or to trade in between.
-const IDLE: Duration = Duration::from_secs(4);
-
 #[test]
 fn a_connection_on_which_nothing_moves_is_closed() {
+    test_support::with_growing_timeout(Duration::from_secs(2), check_idle_connections);
+}
+
+fn check_idle_connections(timeout: Duration) {
     let folder = tempfile::tempdir().unwrap();
     let setting = Setting::quiet(folder.path(), "");
-    let setting = setting.set("server.idle_timeout_ms", &IDLE.as_millis().to_string());
+    let setting = setting.set("server.idle_timeout_ms", &timeout.as_millis().to_string());
     // A pong counts as a message.
     let setting = setting.set("server.ping_interval_ms", "100");
     let setting = setting.set("server.stream_messages_per_second", "0");
@@ -129,16 +130,16 @@ fn a_connection_on_which_nothing_moves_is_closed() {
         thread::spawn(move || ended_after(&base, sent))
     });
     let mut price = 90;
-    while began.elapsed() < 3 * IDLE {
+    while began.elapsed() < 3 * timeout {
         trader.http = Http::new(&base);
         trader.limit("LTCUSDT", "BUY", "1", &price.to_string()).ok();
         trader.call("DELETE", "/api/v3/openOrders", &[("symbol", "LTCUSDT")]).ok();
         price = 181 - price;
-        assert_eq!(socket.next_within(IDLE / 10), ReadResult::Silence);
+        assert_eq!(socket.next_within(timeout / 10), ReadResult::Silence);
     }
     for it in idle {
         let after = it.join().unwrap();
-        assert!(after >= IDLE, "after {after:?}");
+        assert!(after >= timeout, "after {after:?}");
     }
     // The reader has everything that was sent to it, and still gets new messages.
     trader.http = Http::new(&base);

@@ -280,11 +280,16 @@ fn who_does_not_read_is_cut_off_and_nobody_else_notices() {
 
 #[test]
 fn a_client_that_neither_sends_nor_reads_is_cut_off() {
+    test_support::with_growing_timeout(Duration::from_secs(5), check_clients_that_do_not_read);
+}
+
+fn check_clients_that_do_not_read(timeout: Duration) {
     let folder = tempfile::tempdir().unwrap();
     let setting = Setting::quiet(folder.path(), "");
     let setting = setting.set("server.stream_messages_per_second", "0");
-    let setting =
-        setting.set("server.ping_interval_ms", "500").set("server.pong_timeout_ms", "5000");
+    let setting = setting
+        .set("server.ping_interval_ms", "500")
+        .set("server.pong_timeout_ms", &timeout.as_millis().to_string());
     let server = setting.start();
     let mut bystander = Socket::open(&server.ws, "/ws-api/v3");
     thread::scope(|scope| {

@@ -1,5 +1,7 @@
 //! Tests of requests that wait: long runs of the clock, and the latency of orders.
 
+use std::time::Duration;
+
 use serde_json::json;
 
 use super::get;
@@ -14,23 +16,34 @@ fn time(server: &Server) -> u64 {
 
 #[test]
 fn a_request_that_takes_longer_than_the_idle_timeout_gets_its_response() {
+    test_support::with_growing_timeout(Duration::from_secs(1), check_long_requests);
+}
+
+fn check_long_requests(timeout: Duration) {
     let folder = tempfile::tempdir().unwrap();
-    let server =
-        market(folder.path(), &["--lockstep"]).set("server.idle_timeout_ms", "1000").start();
-    let (start, run) = (time(&server), json!({"action": "run", "for": 2_500, "speed": 1}));
-    assert_eq!(server.admin("POST", "clock", &run).ok()["time"], start + 2_500);
-    let run = json!({"token": server.token, "action": "run", "for": 2_500, "speed": 1});
+    let server = market(folder.path(), &["--lockstep"])
+        .set("server.idle_timeout_ms", &timeout.as_millis().to_string())
+        .start();
+    let start = time(&server);
+    let wait_ms = timeout.as_millis() as u64 + 1_500;
+    let run = json!({"action": "run", "for": wait_ms, "speed": 1});
+    assert_eq!(server.admin("POST", "clock", &run).ok()["time"], start + wait_ms);
+    let run = json!({"token": server.token, "action": "run", "for": wait_ms, "speed": 1});
     assert_eq!(
         Socket::open(&server.ws, "/ws-api/v3").ok("clock.move", &run)["time"],
-        start + 5_000
+        start + 2 * wait_ms
     );
     server
-        .admin("PUT", "faults/slow", &json!({"on": "time", "do": "delay", "after": "2500ms"}))
+        .admin(
+            "PUT",
+            "faults/slow",
+            &json!({"on": "time", "do": "delay", "after": format!("{wait_ms}ms")}),
+        )
         .ok();
-    assert_eq!(time(&server), start + 5_000);
+    assert_eq!(time(&server), start + 2 * wait_ms);
     assert_eq!(
         Socket::open(&server.ws, "/ws-api/v3").ok("time", &json!({}))["serverTime"],
-        start + 5_000
+        start + 2 * wait_ms
     );
 }
 
