@@ -26,7 +26,6 @@ use outcry::{
     report_query, scenario_rules, steer, top,
 };
 use recordings::captures::{bitstamp, cme_mbo, lobster};
-use tracing::warn;
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
@@ -46,10 +45,6 @@ fn main() -> ExitCode {
     let command = Cli::parse_or_exit().command;
     // For these, 1 means that the bot has failed or that its run is incomplete.
     let runs_bot = matches!(command, Command::Certify(_) | Command::Backtest(_));
-    let measures_time = matches!(command, Command::Drill(_) | Command::Load(_) | Command::Bench(_));
-    if measures_time && let Some(notice) = cli_support::build_profile::NOTICE {
-        warn!("{notice}");
-    }
     let status = match run_in_place(command) {
         Ok(status) => ExitCode::from(status),
         // The reader of our output has closed the pipe, which needs no message.
