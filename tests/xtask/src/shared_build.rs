@@ -7,6 +7,7 @@ use crate::cargo::{cargo, output, root};
 use crate::crates::ROWS;
 use std::collections::BTreeSet;
 use std::fs;
+use std::process::Command;
 use toml::Table;
 
 /// A line with its features for each package that these arguments select or need.
@@ -41,6 +42,23 @@ fn no_selection_of_tests_or_benchmarks_changes_a_feature_of_the_program() {
         let workspace = packages(&["--workspace", of_tests]);
         assert_eq!(&program - &plain, BTreeSet::new());
         assert_eq!(&plain - &workspace, BTreeSet::new());
+    }
+}
+
+#[test]
+fn only_the_tests_and_examples_of_a_development_build_lose_their_optimization() {
+    for (arguments, is_unoptimized) in [
+        ("engine/src/lib.rs -C debug-assertions=on --test", true),
+        ("clients/bots/examples/book.rs -C debug-assertions=on", true),
+        ("engine/src/lib.rs -C debug-assertions=on", false),
+        ("--crate-name replication -C debug-assertions=on --test", false),
+        ("engine/src/lib.rs --test", false),
+        ("clients/colo/examples/maker.rs", false),
+    ] {
+        let mut wrapper = Command::new(root().join(".cargo/unoptimized-tests"));
+        let passed_on = output(wrapper.arg("echo").args(arguments.split(' '))).unwrap();
+        let added = if is_unoptimized { " -C opt-level=0" } else { "" };
+        assert_eq!(passed_on, format!("{arguments}{added}\n"));
     }
 }
 
