@@ -32,7 +32,8 @@ fn a_strong_imbalance_occurs_and_predicts_nothing() {
     let market = Market::new(Api::Binance, "BTCUSDT").unwrap();
     let mut strong = 0;
     let mut right = 0;
-    for step in (FIRST_STEP..).step_by(100).take(40_000) {
+    let (books, tolerance) = test_support::short_or_long((10_000, 8), (40_000, 4));
+    for step in (FIRST_STEP..).step_by(100).take(books as usize) {
         let book = market.book(step);
         let [bids, asks] =
             [book.bids, book.asks].map(|side| side[..5].iter().map(|level| level.1.0).sum::<u64>());
@@ -42,6 +43,6 @@ fn a_strong_imbalance_occurs_and_predicts_nothing() {
                 u32::from((market.best_bid(step + 10) > market.best_bid(step)) == (bids > asks));
         }
     }
-    assert!(strong > 1_000, "{strong}");
-    assert!((46..=54).contains(&(100 * right / strong)), "{right} of {strong}");
+    assert!(strong > books / 40, "{strong}");
+    assert!((100 * right / strong).abs_diff(50) <= tolerance, "{right} of {strong}");
 }

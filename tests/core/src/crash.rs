@@ -121,7 +121,10 @@ fn check(folder: &Path, durability: Durability, responses: &BTreeMap<u64, Respon
 
 #[test]
 fn nothing_acknowledged_is_lost_by_kill_9_at_any_moment() {
-    let runs = std::env::var(RUNS).map_or(RUNS_IN_SUITE, |runs| runs.parse().unwrap());
+    let runs = std::env::var(RUNS)
+        .map_or(test_support::short_or_long(RUNS_PER_FOLDER, RUNS_IN_SUITE), |runs| {
+            runs.parse().unwrap()
+        });
     let mut random = Random::new(test_support::seed());
     let (mut done, mut responded, mut placed, mut pending) = (0, 0, 0, 0);
     while done < runs {

@@ -128,7 +128,8 @@ impl Transcript {
 
 #[test]
 fn a_random_log_written_as_a_story_replays_to_the_same_state() {
-    for seed in 0..10 {
+    // The short form has one log of each kind.
+    for seed in test_support::short_or_long(6..9, 0..10) {
         let shape = Shape { instruments: 1 + seed as u32 % 3, accounts: 6, ..Shape::default() };
         let mut log = match seed % 2 {
             _ if seed >= 8 => RandomLog::futures(seed, shape),

@@ -113,7 +113,7 @@ mod random_markets {
     #[test]
     fn give_equal_events() {
         // The test `soak` runs far more commands.
-        for seed in 0..30 {
+        for seed in 0..test_support::short_or_long(10, 30) {
             check(seed, shape(seed), 10_000);
         }
     }

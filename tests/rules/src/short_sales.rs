@@ -104,7 +104,8 @@ fn the_engine_equals_the_model_and_a_replay_also_after_restarts() {
     const UPGRADE_AT: Sequence = Sequence(5_000);
     let upgrade = SetRules { envelope: Envelope::INTERNAL, rules: RULES_VERSION };
     let mut counts = BTreeMap::new();
-    for seed in 0..60 {
+    let (seeds, count_min) = test_support::short_or_long((10, 1), (60, 20));
+    for seed in 0..seeds {
         let mut log = RandomLog::short_sales(seed, SHAPES[seed as usize % SHAPES.len()]);
         let mut pair = Pair::new();
         let mut never_restarted = Engine::new();
@@ -155,6 +156,6 @@ fn the_engine_equals_the_model_and_a_replay_also_after_restarts() {
     let cases = "BORROWED, REPAID, SET, fee, margin call, MARGIN_CALL, RECALL, bought in, InitialMargin, \
                  NotBorrowable, HasLoan, MarginCall, Recall, call met, sold out";
     for case in cases.split(", ") {
-        assert!(counts.get(case) >= Some(&20), "too few of {case:?} in {counts:?}");
+        assert!(counts.get(case) >= Some(&count_min), "too few of {case:?} in {counts:?}");
     }
 }

@@ -69,7 +69,8 @@ impl Observer {
 #[test]
 fn the_engine_equals_the_model_also_after_restarts() {
     let mut counts = BTreeMap::new();
-    for seed in 0..60 {
+    let (seeds, count_min) = test_support::short_or_long((10, 1), (60, 20));
+    for seed in 0..seeds {
         let mut log = RandomLog::stocks(seed, SHAPES[seed as usize % SHAPES.len()]);
         let mut pair = Pair::new();
         let mut slots = slots();
@@ -93,6 +94,6 @@ fn the_engine_equals_the_model_also_after_restarts() {
     }
     let cases = "day, halted day, DAY fill, GTD fill, OPG fill, CLS fill, EndOfDay, EndOfAuction, GoodTillDate";
     for case in cases.split(", ") {
-        assert!(counts.get(case) >= Some(&20), "too few of {case:?} in {counts:?}");
+        assert!(counts.get(case) >= Some(&count_min), "too few of {case:?} in {counts:?}");
     }
 }

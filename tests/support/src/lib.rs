@@ -6,14 +6,16 @@ pub mod fake_venue;
 pub mod nats;
 pub mod wait;
 
-use std::env;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::{env, fs, thread};
 
 pub use wait::{TIMEOUT, pause, until, with_growing_timeout};
 
 /// The seed of random tests unless `OUTCRY_SEED` sets another.
 const DEFAULT_SEED: u64 = 1;
+/// The names of the tests that have a long form.
+const LONG_FORMS: &str = "tests/support/long-forms.txt";
 const SKIP_SCRIPT: &str = ".ci/skip";
 
 /// The root of the repository.
@@ -66,6 +68,25 @@ pub fn is_soak() -> bool {
     env::var_os("OUTCRY_SOAK").is_some()
 }
 
+/// Whether a random test takes its long form, as in `cargo xtask test`. Plain `cargo test` runs the short one.
+///
+/// # Panics
+/// If [`LONG_FORMS`] does not name the calling test, because CI would then never run its long form.
+#[track_caller]
+pub fn is_long() -> bool {
+    let thread = thread::current();
+    let test = thread.name().unwrap_or("the test; call this on its own thread");
+    let listed = fs::read_to_string(repository_path(LONG_FORMS)).expect("it is a text file");
+    assert!(listed.lines().any(|line| line == test), "{LONG_FORMS} lacks {test}");
+    env::var_os("OUTCRY_LONG").is_some() || is_soak()
+}
+
+/// Chooses the size of a random test by [`is_long`].
+#[track_caller]
+pub fn short_or_long<T>(short: T, long: T) -> T {
+    if is_long() { long } else { short }
+}
+
 /// The seed of a random test. It is the same in every run unless `OUTCRY_SEED` sets it, as
 /// `cargo xtask soak` does. A test that fails shows it.
 #[allow(clippy::print_stdout, reason = "the test runner shows this when the test fails")]
@@ -80,8 +101,6 @@ pub fn seed() -> u64 {
 
 #[cfg(test)]
 mod tests {
-    use std::fs;
-
     use super::*;
 
     /// Runs a copy of the script in a clone of its own. Returns whether it passed, and its log.

@@ -34,7 +34,7 @@ fn check(seed: u64, kept: Kept, interval: u64) {
 
 #[test]
 fn accounts_that_were_kept_go_on_as_if_nothing_had_been() {
-    for seed in 0..8 {
+    for seed in 0..test_support::short_or_long(2, 8) {
         check(seed, Kept { closed_orders_max: 1_000, fills_max: 1_000 }, 97);
         check(seed, Kept { closed_orders_max: 7, fills_max: 5 }, 31);
     }

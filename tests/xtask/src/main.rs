@@ -12,6 +12,7 @@ mod dependencies;
 mod files;
 mod imports;
 mod package;
+mod remaining_tests;
 mod sbe;
 #[cfg(test)]
 mod shared_build;
@@ -20,6 +21,7 @@ mod soak;
 mod soak_cluster;
 mod source;
 mod structure;
+mod test_programs;
 mod test_times;
 mod testing;
 mod tidy;
@@ -35,7 +37,8 @@ use testing::Selection;
 const USAGE: &str = "\
 usage: cargo xtask <what>
   check [--since COMMIT]       the quick check: format, tidy, the tests that cover the change, and clippy
-  test [FILTER]                installs what the tests need, and runs them all
+  test [FILTER]                installs what the tests need, and runs them all, the random ones at full length
+  test --rest                  the same, but only what plain `cargo test` leaves out
   fetch [--server URL]         downloads the recordings and schema files without which some tests are skipped
   package [--target TRIPLE | --program FILE] [wheel|npm|image|deb]
                                builds the named packages, or all, in dist/; from a given static
@@ -94,6 +97,7 @@ fn run(root: &Path, arguments: &[&str]) -> Result<()> {
     match arguments {
         ["check"] => check::run(root, None),
         ["check", "--since", commit] => check::run(root, Some(commit)),
+        ["test", "--rest"] => remaining_tests::run(root),
         ["test", arguments @ ..] => testing::run(root, arguments),
         ["fetch", flags @ ..] => call(Command::new(root.join("tests/data/fetch")).args(flags)),
         ["package", "--program", program, kinds @ ..] => {

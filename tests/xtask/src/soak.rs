@@ -4,7 +4,7 @@
 use crate::cargo::{call, cargo, output, target_folder};
 use crate::crates::CORE_TESTS;
 use crate::soak_cluster;
-use crate::testing::{Selection, cargo_test};
+use crate::testing::{ALL_TARGETS, Selection, cargo_test};
 use anyhow::{Context, Result, ensure};
 use std::env;
 use std::path::Path;
@@ -88,7 +88,7 @@ pub(crate) fn run(root: &Path, percent: u64, commands: Option<u64>) -> Result<()
 fn all_cases(root: &Path, seed: u64) -> Result<()> {
     println!("── all tests: OUTCRY_SOAK=1 OUTCRY_SEED={seed}");
     let mut tests = cargo_test(root)?;
-    tests.args(["--workspace", "--tests", "--test=extended", "--no-fail-fast"]);
+    tests.args(ALL_TARGETS).arg("--no-fail-fast");
     call(tests.env("OUTCRY_SOAK", "1").env("OUTCRY_SEED", seed.to_string()))
 }
 
@@ -135,9 +135,9 @@ impl LongRun {
     }
 }
 
-/// In the test profile, whose arithmetic is checked.
+/// In the development build, whose arithmetic is checked.
 fn fuzz(root: &Path, seconds: u64, seed: u64) -> Result<()> {
-    let fuzzer = ["run", "--quiet", "--profile", "test", "-p", "fuzz", "--"];
+    let fuzzer = ["run", "--quiet", "-p", "fuzz", "--"];
     let targets = output(cargo(root).args(fuzzer).arg("--list"))?;
     ensure!(!targets.is_empty(), "the fuzzer lists no target");
     let limits = ["--seconds", &seconds.to_string(), "--seed", &seed.to_string()];

@@ -17,7 +17,7 @@ pub(crate) fn run(root: &Path, test: &str, arguments: &[&str]) -> Result<()> {
     soak.arg(test).args(arguments);
     let mut build = cargo(root);
     // With `--workspace` the dependencies keep the features that they are already built with.
-    build.args(["build", "--quiet", "--profile", "test", "--workspace", "--bin", "soak"]);
+    build.args(["build", "--quiet", "--workspace", "--bin", "soak"]);
     if !has("--program") {
         build.args(["--bin", "outcry"]);
         soak.arg("--program").arg(built.join("outcry"));
@@ -46,7 +46,7 @@ fn build_released(root: &Path) -> Result<PathBuf> {
     unpacked.with_context(|| format!("cannot unpack {}", archive.display()))?;
     println!("building {RELEASED} in {}", folder.display());
     let mut build = cargo(&source);
-    build.args(["build", "--locked", "--profile", "test", "--package", "outcry"]);
+    build.args(["build", "--locked", "--package", "outcry"]);
     build.arg("--target-dir").arg(&folder);
     call(&mut build)?;
     Ok(folder.join("debug/outcry"))

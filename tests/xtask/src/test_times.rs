@@ -12,19 +12,26 @@ use anyhow::{Context, Result, ensure};
 
 const SHOWN: usize = 20;
 
-/// Runs `cargo test` with its output passed on, and then prints the slowest tests.
-pub(crate) fn run(cargo_test: &mut Command, threads: usize) -> Result<()> {
-    let mut child = cargo_test.stdout(Stdio::piped()).spawn().context("cannot start cargo test")?;
+/// Runs the commands in turn with their output passed on, and then prints the slowest tests.
+pub(crate) fn run(commands: Vec<Command>, threads: usize) -> Result<()> {
     let began = Instant::now();
     let mut times = TestTimes { threads, ..TestTimes::default() };
-    for line in BufReader::new(child.stdout.take().context("no output")?).split(b'\n') {
-        let line = String::from_utf8_lossy(&line?).into_owned();
-        times.read(&line, began.elapsed());
-        writeln!(stdout(), "{line}")?;
+    let mut failed = Vec::new();
+    for mut command in commands {
+        let program = command.get_program().display().to_string();
+        let spawned = command.stdout(Stdio::piped()).spawn();
+        let mut child = spawned.with_context(|| format!("cannot start {program}"))?;
+        for line in BufReader::new(child.stdout.take().context("no output")?).split(b'\n') {
+            let line = String::from_utf8_lossy(&line?).into_owned();
+            times.read(&line, began.elapsed());
+            writeln!(stdout(), "{line}")?;
+        }
+        if !child.wait()?.success() {
+            failed.push(program);
+        }
     }
-    let status = child.wait()?;
     print!("{}", times.slowest());
-    ensure!(status.success(), "{status} of cargo test");
+    ensure!(failed.is_empty(), "tests failed in {}", failed.join(", "));
     Ok(())
 }
 

@@ -13,25 +13,29 @@ use std::{env, fs, thread};
 pub(crate) const SKIP_LOG: &str = "OUTCRY_SKIP_LOG";
 /// The test targets of `outcry`. Plain `cargo test` runs only the first.
 pub(crate) const SYSTEM_TARGETS: [&str; 2] = ["system", "extended"];
+/// Selects all tests. `--tests` leaves out a target with `test = false`.
+pub(crate) const ALL_TARGETS: [&str; 3] = ["--workspace", "--tests", "--test=extended"];
+/// The variable with which random tests take their long form.
+pub(crate) const LONG: &str = "OUTCRY_LONG";
 /// Many tests wait for a server or a disk, so more of them run at once than there are cores.
 const TESTS_PER_CORE: usize = 2;
 const TEST_THREADS: &str = "RUST_TEST_THREADS";
 
-/// Installs the programs that the tests need, and runs the tests.
+/// Installs the programs that the tests need, and runs all tests in their long forms.
 pub(crate) fn run(root: &Path, arguments: &[&str]) -> Result<()> {
     call(&mut Command::new(root.join(".ci/tools")))?;
     // Cargo calls a run of no tests a success.
     let separator = (!arguments.contains(&"--")).then_some("--");
     let mut list = cargo_test(root)?;
-    list.arg("--workspace").args(arguments).args(separator);
+    list.args(ALL_TARGETS).args(arguments).args(separator);
     ensure!(lists_a_test(&mut list)?, "`cargo test {}` selects no test", arguments.join(" "));
     with_skip_log(root, |log| {
         let mut tests = cargo_test(root)?;
-        tests.arg("--workspace").arg("--no-fail-fast");
-        tests.args(arguments).env(SKIP_LOG, log);
+        tests.args(ALL_TARGETS).arg("--no-fail-fast");
+        tests.args(arguments).env(SKIP_LOG, log).env(LONG, "1");
         // An argument may change the order of the tests, their threads or their output.
         if arguments.is_empty() {
-            test_times::run(&mut tests, test_threads()?)
+            test_times::run(vec![tests], test_threads()?)
         } else {
             call(&mut tests)
         }
@@ -97,7 +101,7 @@ pub(crate) fn set_variables(command: &mut Command) -> Result<()> {
     Ok(())
 }
 
-fn test_threads() -> Result<usize> {
+pub(crate) fn test_threads() -> Result<usize> {
     match env::var(TEST_THREADS) {
         Ok(threads) => threads.parse().with_context(|| format!("{TEST_THREADS} must be a number")),
         Err(_) => Ok(thread::available_parallelism()?.get() * TESTS_PER_CORE),
@@ -136,8 +140,8 @@ mod tests {
     #[test]
     fn ci_runs_the_test_command_of_the_readme() {
         let read = |name| fs::read_to_string(crate::cargo::root().join(name)).unwrap();
-        assert!(read("README.md").contains("\ncargo xtask test\n"));
-        assert!(read(".ci/run").contains(" step \"tests\" cargo xtask test\n"));
+        assert!(read("README.md").contains("\ncargo test\n"));
+        assert!(read(".ci/run").contains(" step \"tests\" cargo test --no-fail-fast\n"));
     }
 
     #[test]

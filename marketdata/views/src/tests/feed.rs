@@ -108,7 +108,7 @@ fn naive_ladder(books: &[Naive], side: Side, levels: usize) -> Vec<(u128, Vec<(u
 
 #[test]
 fn books_imbalances_and_the_consolidated_book_equal_a_naive_recomputation() {
-    for seed in 0..20 {
+    for seed in 0..test_support::short_or_long(3, 20) {
         let mut random = Random::new(seed);
         let mut feeds = Feeds::new();
         let mut naive: Vec<Naive> = Vec::new();

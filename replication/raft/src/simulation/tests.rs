@@ -10,8 +10,8 @@ use crate::fault_injection::Fault;
 const SEEDS: u64 = 100;
 
 /// `OUTCRY_SOAK_SEEDS=5000..10000` runs those.
-fn seeds() -> Range<u64> {
-    let Ok(asked) = std::env::var("OUTCRY_SOAK_SEEDS") else { return 0..SEEDS };
+fn seeds(count: u64) -> Range<u64> {
+    let Ok(asked) = std::env::var("OUTCRY_SOAK_SEEDS") else { return 0..count };
     let (from, to) = asked.split_once("..").unwrap();
     from.parse().unwrap()..to.parse().unwrap()
 }
@@ -19,7 +19,8 @@ fn seeds() -> Range<u64> {
 #[test]
 fn no_response_is_lost_and_nothing_runs_twice_whatever_fails() {
     let (mut all, mut terms, mut responses, mut gaps) = (Counts::default(), 0, 0, 0);
-    for seed in seeds() {
+    let seeds = seeds(test_support::short_or_long(SEEDS / 4, SEEDS));
+    for seed in seeds.clone() {
         let world = run(Plan::new(seed)).unwrap();
         let counts = world.counts;
         all.kills += counts.kills;
@@ -38,7 +39,7 @@ fn no_response_is_lost_and_nothing_runs_twice_whatever_fails() {
     println!("{terms} reigns, {responses} answers, {gaps} gaps, {all:?}");
     assert!(all.power_cuts > 0 && all.new_disks > 0 && all.old_copies > 0, "{all:?}");
     assert!(all.failed_syncs > 0, "{all:?}");
-    assert!(terms > 3 * seeds().count(), "{terms} reigns");
+    assert!(terms > 3 * seeds.count(), "{terms} reigns");
 }
 
 #[test]

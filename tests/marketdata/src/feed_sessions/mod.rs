@@ -721,13 +721,14 @@ fn check_faults(seed: u64, is_usdm: bool) -> (u64, u64) {
 #[test]
 fn a_committed_book_is_the_venues_whatever_happens_on_the_way() {
     let (mut checked, mut gaps) = (0, 0);
-    for seed in 1..=20 {
+    let seeds = test_support::short_or_long(5, 20);
+    for seed in 1..=seeds {
         for is_usdm in [false, true] {
             let (more, gap) = check_faults(seed, is_usdm);
             (checked, gaps) = (checked + more, gaps + gap);
         }
     }
-    assert!(checked > 40_000 && gaps > 500, "{checked} books checked, {gaps} gaps");
+    assert!(checked > 2_000 * seeds && gaps > 25 * seeds, "{checked} books checked, {gaps} gaps");
 }
 
 #[test]

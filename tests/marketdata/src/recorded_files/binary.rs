@@ -79,14 +79,15 @@ fn a_packed_parquet_file_is_rejected_with_the_next_step() {
 
 #[test]
 fn no_damaged_byte_makes_a_library_panic() {
+    let step = test_support::short_or_long(14, 2);
     for name in ["index.snappy.parquet", "symbols.zstd.feather"] {
         let (whole, given) = (sample(name), given("BTCUSDT", ""));
-        let rejected = (0..whole.len()).step_by(2).filter(|at| {
+        let rejected = (0..whole.len()).step_by(step).filter(|at| {
             let mut damaged = whole.clone();
             damaged[*at] = if damaged[*at] == 0 { 0x7f } else { 0 };
             std::fs::write(&given.paths[0], damaged).unwrap();
             given.info().contains("error: ")
         });
-        assert!(rejected.count() > whole.len() / 20, "{name}");
+        assert!(rejected.count() > whole.len() / step / 10, "{name}");
     }
 }

@@ -29,7 +29,8 @@ fn a_converted_market_is_the_same_from_any_time_on() {
     let listings = original.listings();
     assert_eq!((compact.listings(), compact.start()), (listings, original.start()));
     let at = |ms: u64| Stamp((MS + ms) * 1_000_000);
-    for from in [0, 2, 15_000, 29_000, 40_000].map(at) {
+    let times = test_support::short_or_long(&[29_000][..], &[0, 2, 15_000, 29_000, 40_000]);
+    for from in times.iter().copied().map(at) {
         let later = updates(&compact, from);
         assert!(later == updates(&original, from), "{from:?}");
         let (before, after) = all.split_at(all.partition_point(|it| it.time < from));

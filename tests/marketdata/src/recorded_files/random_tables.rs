@@ -291,7 +291,7 @@ fn read(given: &Fixture, form: Form) -> anyhow::Result<BTreeSet<Market>> {
 #[test]
 fn a_table_gives_its_market_or_a_message() {
     let seed = test_support::seed();
-    for index in 0..CASES {
+    for index in 0..test_support::short_or_long(CASES / 10, CASES) {
         let form = FORMS[index as usize % FORMS.len()];
         let case = case(form, &mut Random::lane(seed, index));
         let context = format!("seed {seed}, case {index}, {}:\n{:.600}", case.statement, case.text);

@@ -31,7 +31,7 @@ fn ticks(files: &Fixture) -> Vec<(u64, u64)> {
 
 #[test]
 fn changes_of_the_tick_are_found_within_a_few_candles() {
-    for seed in 0..20 {
+    for seed in 0..test_support::short_or_long(4, 20) {
         let expected = [(0, 1), (200, 100), (400, 10), (600, 1_000)];
         let files =
             given("SOLUSDT-1h.csv", candles(seed, 800, |hour| expected[hour as usize / 200].1));

@@ -52,9 +52,9 @@ fn explanations_agree_with_generated_prices() {
 }
 
 /// Checks all orders of a few random markets. Their explanations must contain each of the `phrases`, so that the
-/// markets are known to reach those cases.
+/// markets are known to reach those cases. The short form needs only the first.
 fn check(product: Product, source: Source, phrases: &[&str]) {
-    let seeds = if test_support::is_soak() { 30 } else { 3 };
+    let seeds = if test_support::is_soak() { 30 } else { test_support::short_or_long(1, 3) };
     let mut all = BTreeSet::new();
     for seed in 1..=seeds {
         let mut market = RandomMarket::new(product, source, Random::new(seed));
@@ -74,7 +74,8 @@ fn check(product: Product, source: Source, phrases: &[&str]) {
             all.extend(claims::check(&trail, order, &client, &context));
         }
     }
-    for phrase in phrases {
+    let expected = test_support::short_or_long(&phrases[..1], phrases);
+    for phrase in expected {
         let is_said = all.iter().any(|sentence| sentence.contains(phrase));
         assert!(is_said, "{product:?} on {source:?} never says `{phrase}`");
     }

@@ -14,7 +14,6 @@ use super::exchange::{Exchange, INSTRUMENT};
 const ALICE: AccountId = AccountId(2);
 const START_MS: u64 = 1_709_251_200_000;
 const CANDLES: usize = 40;
-const SEEDS: u64 = 60;
 
 /// Prices are numbers of ticks.
 struct Candle {
@@ -128,11 +127,15 @@ fn word(side: Side) -> String {
     side.as_str().to_lowercase()
 }
 
+fn seeds() -> u64 {
+    test_support::short_or_long(12, 60)
+}
+
 #[test]
 fn a_limit_order_is_filled_at_its_price_if_and_only_if_the_candle_passes_it() {
     let mut touched = 0;
     let mut passed = 0;
-    for seed in 0..SEEDS {
+    for seed in 0..seeds() {
         let mut random = Random::new(seed);
         let range = random.pick(&[1, 2, 5]);
         let market = Market::random(&mut random, range);
@@ -168,12 +171,12 @@ fn a_limit_order_is_filled_at_its_price_if_and_only_if_the_candle_passes_it() {
             exchange.events.clear();
         }
     }
-    assert!(touched > 300 && passed > 300, "{touched} touched, {passed} passed");
+    assert!(u64::from(touched.min(passed)) > 5 * seeds(), "{touched} touched, {passed} passed");
 }
 
 #[test]
 fn between_two_prices_a_market_order_never_gets_the_better_one() {
-    for seed in 0..SEEDS {
+    for seed in 0..seeds() {
         let mut random = Random::new(seed);
         let market = Market::random(&mut random, 1);
         let bid = market.candles[0].open;
@@ -200,7 +203,7 @@ fn between_two_prices_a_market_order_never_gets_the_better_one() {
 #[test]
 fn a_stop_is_triggered_within_the_candle_and_gets_no_better_than_its_price() {
     let mut triggered = 0;
-    for seed in 0..SEEDS {
+    for seed in 0..seeds() {
         let mut random = Random::new(seed);
         let market = Market::random(&mut random, 5);
         let mut exchange = market.exchange();
@@ -222,5 +225,5 @@ fn a_stop_is_triggered_within_the_candle_and_gets_no_better_than_its_price() {
             exchange.events.clear();
         }
     }
-    assert!(triggered > 300, "{triggered}");
+    assert!(triggered as u64 > 5 * seeds(), "{triggered}");
 }

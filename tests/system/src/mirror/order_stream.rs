@@ -24,7 +24,8 @@ fn assert_seen(exchange: &Exchange, kinds: &[&str]) {
 
 #[test]
 fn the_stream_follows_a_mirror_under_every_policy() {
-    for (policy, seed) in policies().into_iter().zip(0..) {
+    for (policy, seed) in policies().into_iter().zip(0..).step_by(test_support::short_or_long(5, 1))
+    {
         println!("seed {seed}, {policy:?}");
         let mut exchange = Exchange::followed_by(Some(Follower::new()), policy, Quantity(SCALE));
         let (mut random, mut middle) = (Random::new(seed), 100);

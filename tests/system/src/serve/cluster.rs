@@ -23,7 +23,6 @@ use test_support::{pause, until};
 
 use super::child::{Server, Setting};
 
-const KILLS: usize = 6;
 /// Clients per node, so that several orders are in flight when it dies.
 const CLIENTS: usize = 4;
 /// The time under load between two kills.
@@ -84,6 +83,7 @@ impl Load {
 
 #[test]
 fn the_death_of_any_node_loses_no_acknowledged_order() {
+    let kills = test_support::short_or_long(2, 6);
     let folder = tempfile::tempdir().unwrap();
     let addresses = peer_addresses();
     // This test must hold through any election, so it has the default timeout.
@@ -102,11 +102,11 @@ fn the_death_of_any_node_loses_no_acknowledged_order() {
             let (load, credentials) = (&load, &credentials);
             scope.spawn(move || load.run(client % NODES, client / NODES, credentials));
         }
-        for kill in 0..KILLS {
+        for kill in 0..kills {
             pause(KILL_INTERVAL);
             let leader = leader(&servers[kill % NODES]);
             // Usually kill the leader, but a follower in the last round. One round uses a clean stop.
-            let dead = if kill == KILLS - 1 { (leader + 1) % NODES } else { leader };
+            let dead = if kill == kills - 1 { (leader + 1) % NODES } else { leader };
             let before = load.acknowledged();
             match kill {
                 0 => {
@@ -128,13 +128,13 @@ fn the_death_of_any_node_loses_no_acknowledged_order() {
         servers.iter().all(|server| cluster_status(server)["applied"].as_u64() >= end)
     });
     servers.into_iter().for_each(Server::stop);
-    check(&settings, &lock(&load.acknowledged));
+    check(&settings, &lock(&load.acknowledged), kills);
 }
 
 /// Checks that every log is intact, has each acknowledged order once, and replays to the same state.
-fn check(settings: &[Setting], acknowledged: &BTreeMap<String, u64>) {
+fn check(settings: &[Setting], acknowledged: &BTreeMap<String, u64>, kills: usize) {
     assert!(
-        acknowledged.len() > 50 * KILLS,
+        acknowledged.len() > 50 * kills,
         "only {} orders: nothing was tested",
         acknowledged.len()
     );

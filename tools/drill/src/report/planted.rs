@@ -173,7 +173,8 @@ fn no_outage_is_counted_while_one_node_serves() {
 
 #[test]
 fn a_loss_a_double_and_a_false_rejection_each_fail_in_their_own_column() {
-    for log_starts in [[0; 3], [0, 2_000, 0], [2_000; 3]] {
+    let all_starts = [[0, 2_000, 0], [0; 3], [2_000; 3]];
+    for log_starts in all_starts.into_iter().take(test_support::short_or_long(1, 3)) {
         // The first is at the very start of a partial log.
         for number in [2_000, 4_000, ORDERS - 1] {
             let lost = || {

@@ -75,7 +75,7 @@ fn prices(updates: &[MarketUpdate]) -> Vec<Vec<i64>> {
 #[test]
 fn the_trades_of_any_candle_add_up_to_it() {
     let (mut paths, mut random) = (CandlePaths::new(1), Random::new(test_support::seed()));
-    for index in 0..20_000 {
+    for index in 0..test_support::short_or_long(2_000, 20_000) {
         let size = random.pick(&[0, 1, 2, 5, 1_000, 1 << 40]);
         let mut ticks = [0; 4].map(|_| 1 + random.between(0, size));
         let (low, high) = (*ticks.iter().min().unwrap(), *ticks.iter().max().unwrap());
@@ -138,14 +138,15 @@ fn the_seed_decides_the_path() {
 
 #[test]
 fn each_roughness_has_the_body_share_of_its_table() {
+    let (walks, tolerance) = test_support::short_or_long((5_000, 10), (50_000, 3));
     let shares = BODY_SHARES.map(|(roughness, _)| {
         let shapes =
-            (0..50_000).map(|seed| Walk::new(Random::new(seed).number(), roughness).shape());
+            (0..walks).map(|seed| Walk::new(Random::new(seed).number(), roughness).shape());
         let (body, range) = shapes.fold((0, 0), |sum, it| (sum.0 + it.body, sum.1 + it.range()));
         (roughness, u128::from(body * 1_000 / range))
     });
     assert!(
-        shares.iter().zip(BODY_SHARES).all(|(found, it)| found.1.abs_diff(it.1) <= 3),
+        shares.iter().zip(BODY_SHARES).all(|(found, it)| found.1.abs_diff(it.1) <= tolerance),
         "{shares:?}"
     );
 }
@@ -196,8 +197,9 @@ fn edge(profits: impl Iterator<Item = i64> + Clone) -> i128 {
 
 #[test]
 fn no_strategy_has_an_edge_on_a_random_walk() {
+    let length = test_support::short_or_long(1_000, 5_000);
     for (seed, moves, storm) in [(1, 1_000, 1), (2, 60, 1), (3, 20, 1), (4, 300, 3)] {
-        for (name, profits) in profits(seed, random_walk(seed, 5_000, moves, storm)) {
+        for (name, profits) in profits(seed, random_walk(seed, length, moves, storm)) {
             // A candle of few moves has jumped past a stop that its path fills exactly. That gain cancels out
             // only if the target is as far away as the stop (docs/concepts/fills.md).
             if moves < 1_000 && name.contains("one to two") {
@@ -223,7 +225,7 @@ fn the_paths_of_any_related_candles_have_their_four_prices() {
     let mut random = Random::new(test_support::seed());
     for size in [0, 1, 5, 1_000, 1 << 40] {
         let mut paths = CandlePaths::new(1);
-        for index in 0..60 {
+        for index in 0..test_support::short_or_long(10, 60) {
             let common = [0; 4].map(|_| 1 + random.between(0, size));
             let mut candles = Vec::from_iter((0..4).map(|listing| {
                 let all = common.map(|it| it + random.between(0, size / 4));

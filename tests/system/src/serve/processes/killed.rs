@@ -36,7 +36,8 @@ const FAULTS: [RejectReason; 3] =
 
 #[test]
 fn nothing_is_lost_or_executed_twice_whichever_process_is_killed() {
-    let runs = std::env::var(RUNS).map_or(RUNS_IN_SUITE, |runs| runs.parse().unwrap());
+    let runs = std::env::var(RUNS)
+        .map_or(test_support::short_or_long(1, RUNS_IN_SUITE), |runs| runs.parse().unwrap());
     let seed = test_support::seed();
     let (mut random, mut responses, mut diffs) = (Random::new(seed), 0, 0);
     // A short run has a folder of each durability too.
