@@ -12,9 +12,7 @@ permissions:
 env:
   # Pinned here and not in rust-toolchain.toml, which would break machines that cannot download a toolchain.
   RUSTUP_TOOLCHAIN: 1.100.1
-  # GitHub promises a disk of 14 GB, which leaves no room for the state of incremental builds.
-  CARGO_INCREMENTAL: 0
-  # This leaves room for a new build beside the cached one, and for 4 GB of tools and clients.
+  # GitHub promises a disk of 14 GB. This leaves room for a new build beside the cached one, and for 4 GB of tools and clients.
   OUTCRY_CI_TARGET_MB: 4000
 
 jobs:
@@ -45,6 +43,8 @@ jobs:
       # For `outcry exec`.
       - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: .ci/run ${{ matrix.mode }}
+      - if: github.ref_type == 'tag' && matrix.mode == 'lint'
+        run: .ci/run release
 
   macos:
     runs-on: macos-15

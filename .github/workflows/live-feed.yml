@@ -10,7 +10,6 @@ permissions:
 
 env:
   RUSTUP_TOOLCHAIN: 1.100.1
-  CARGO_INCREMENTAL: 0
 
 jobs:
   check:

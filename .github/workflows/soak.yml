@@ -10,8 +10,6 @@ permissions:
 
 env:
   RUSTUP_TOOLCHAIN: 1.100.1
-  # GitHub promises a disk of 14 GB, which leaves no room for the state of incremental builds.
-  CARGO_INCREMENTAL: 0
 
 jobs:
   soak:

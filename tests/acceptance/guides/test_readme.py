@@ -17,17 +17,17 @@ from support.wait import until
 PAGE = "README.md"
 # A new example on the page fails here, until it has a name and a test.
 SERVE, SECOND_TERMINAL, BOT, DRILL, SERVE_FEEDS, SUBSCRIBE, CERTIFY, EXEC, PYTEST, BACKTEST = (
-    text.replace("cargo run --release -- ", "outcry ")
+    text.replace("cargo run -- ", "outcry ")
     for _, text in blocks(PAGE, "sh")
-    if not re.search("cargo xtask|pip install", text)
+    if not re.search("cargo test|pip install", text)
 )
 
 
 @pytest.fixture(autouse=True)
 def built_clone(binary, terminal):
     """The folder has what a clone has after the first command. Our Python package is not installed."""
-    (terminal.folder / "target/release").mkdir(parents=True)
-    (terminal.folder / "target/release/outcry").symlink_to(binary)
+    (terminal.folder / "target/debug").mkdir(parents=True)
+    (terminal.folder / "target/debug/outcry").symlink_to(binary)
     (terminal.folder / "packages").symlink_to(ROOT / "packages")
     del terminal.env["PYTHONPATH"]
     terminal.env.pop("PYTEST_ADDOPTS", None)
@@ -42,7 +42,7 @@ def test_the_blocks_work_in_their_order(shell, binary, terminal, tmp_path_factor
         return run(shell, "-ec", commands, cwd=terminal.folder, env=terminal.env)
 
     with terminal.serve(SERVE) as exchange:
-        assert paste(SECOND_TERMINAL + "command -v outcry") == f"{terminal.folder}/target/release/outcry\n"
+        assert paste(SECOND_TERMINAL + "command -v outcry") == f"{terminal.folder}/target/debug/outcry\n"
         assert paste(SECOND_TERMINAL + BOT) == block(PAGE, "text", "bot")
         first_key = exchange.env["KEY_A"]
         # The full load would leave no CPU for the tests that run beside this one.

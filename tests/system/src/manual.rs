@@ -131,7 +131,7 @@ fn every_command_line_in_the_manual_is_understood() {
 /// The arguments of a line that runs `outcry`, with or without a prompt.
 pub(crate) fn command_line(line: &str) -> Option<Vec<String>> {
     let line = line.split_once("$ ").map_or(line, |(_, line)| line);
-    let line = line.replace("cargo run --release -- ", "outcry ");
+    let line = line.replace("cargo run -- ", "outcry ");
     let is_command = line.strip_prefix("outcry ")?.starts_with(|it: char| it.is_ascii_lowercase());
     let line = line.split(" #").next().unwrap_or(&line).trim_end_matches(" &");
     // The output of `outcry` also begins with its name, followed by a version or a sentence.

@@ -96,7 +96,7 @@ pub(crate) const ROWS: &[Row] = &[
     row("tools/isolation", "isolation", "platform cli-support tls sdk bot-runner").system_tests("serve::backtest").suites("unmodified_bots containers"),
     row("tools/certify", "certify", "protocol user-input platform cli-support demo-flags methods fix sbe sdk html-page bot-runner").system_tests("manual").suites("certify"),
     row("tools/backtest", "backtest", "protocol platform cli-support marketdata feed mirror recordings gateway-core pnl html-page bot-runner").system_tests("serve::backtest").suites("backtest"),
-    row("tools/drill", "drill", ANY_ABOVE).system_tests("serve::nodes serve::own_cluster").suites("drills"),
+    row("tools/drill", "drill", ANY_ABOVE).system_tests("drill serve::nodes serve::own_cluster").suites("drills"),
     row("app/node-link", "node-link", "protocol platform status store bus node gateway-core").system_tests("serve::cluster serve::orders serve::processes::gateways"),
     row("app/manual", "manual", "").system_tests("manual"),
     row("app/config", "config", ANY_ABOVE).system_tests("exchange_info manual serve::decisions serve::demo_account serve::modes"),
