@@ -237,7 +237,7 @@ fn announce(nodes: &Nodes, leader: usize, mirrored: &[String], env: &Path, took:
     }
     banner!("  keys      set -a; . {}; set +a", shell_word(&env.to_string_lossy()));
     if let Some(notice) = cli_support::build_profile::NOTICE {
-        banner!("  speed     {notice}");
+        banner!("  build     {notice}");
     }
     banner!("  now kill the one that leads, and see the others trade on:");
     banner!("            kill -9 {victim}");

@@ -100,7 +100,9 @@ pub fn load(args: &arguments::Load, signals: &Signals, out: &mut dyn Write) -> R
     }
     let has_passed = match rates[..] {
         [rate] if args.report.is_empty() => run_one(options, rate, signals, out),
-        _ => run_sweep(args, &venue, &options, &conditions, signals, out),
+        _ => {
+            run_sweep(args, &venue, &options, &conditions, conditions::build(&state), signals, out)
+        }
     };
     for key in &keys {
         // The server may be down, which is the point of some runs.
@@ -135,6 +137,7 @@ fn run_sweep(
     venue: &Venue,
     options: &LoadOptions,
     conditions: &str,
+    build: &'static str,
     signals: &Signals,
     out: &mut dyn Write,
 ) -> Result<bool> {
@@ -147,7 +150,7 @@ fn run_sweep(
         args.connections,
         options.symbols.len()
     );
-    let report = Report { method, is_interrupted: runs.len() < rates.len(), runs };
+    let report = Report { method, build, is_interrupted: runs.len() < rates.len(), runs };
     for file in &args.report {
         file.write(&report.text(file.format))?;
         writeln!(out, "wrote {}", file.path.display())?;

@@ -25,6 +25,7 @@ td.state { white-space: normal; }
 pub(super) struct Report {
     /// When it ran, against what, and how the orders were sent.
     pub(super) method: String,
+    pub(super) build: &'static str,
     pub(super) runs: Vec<Run>,
     /// A stop signal has kept some rates from running.
     pub(super) is_interrupted: bool,
@@ -75,7 +76,7 @@ impl Report {
         let runs = Vec::from_iter(runs);
         let document = json!({
             "isPassed": self.is_passed(),
-            "build": build_profile::NAME,
+            "build": self.build,
             "method": self.method,
             "runs": runs,
         });

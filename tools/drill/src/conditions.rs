@@ -39,6 +39,7 @@ pub(crate) struct Conditions {
 #[serde(rename_all = "camelCase")]
 pub(crate) struct NodeSettings {
     pub(crate) version: String,
+    pub(crate) is_development_build: bool,
     pub(crate) durability: String,
     pub(crate) is_polling: bool,
     /// Only a node of a cluster has these two.
@@ -120,10 +121,11 @@ impl Conditions {
     }
 
     pub(crate) fn json(&self) -> Value {
+        let has_slow_node = self.nodes.iter().any(|node| node.is_development_build);
         json!({
             "date": self.date,
             "version": VERSION,
-            "build": build_profile::NAME,
+            "build": if has_slow_node { "development" } else { build_profile::NAME },
             "machine": self.machine,
             "isExternalCluster": self.is_external,
             "nodes": self.nodes,
@@ -141,6 +143,7 @@ impl NodeSettings {
         let text = |value: &Value| value.as_str().map(escaped);
         Ok(NodeSettings {
             version: text(&state["version"]).unwrap_or_else(|| "unknown".to_owned()),
+            is_development_build: state["build"] == "development",
             durability: text(&state["durability"]).unwrap_or_else(|| "unknown".to_owned()),
             is_polling: state["isPolling"] == true,
             election_timeout_ms: cluster["electionTimeoutMs"].as_u64(),
@@ -158,6 +161,9 @@ impl NodeSettings {
         }
         if let Some(encryption) = &self.encryption {
             text += &format!(", encryption {encryption}");
+        }
+        if self.is_development_build {
+            text += ", started without `--release` as a development build";
         }
         text
     }

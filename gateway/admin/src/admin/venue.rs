@@ -51,6 +51,7 @@ impl Admin<'_> {
         Ok(object(|json| {
             json.flag_field("isRunning", node.is_running);
             json.text_field("version", env!("CARGO_PKG_VERSION"));
+            json.text_field("build", cli_support::build_profile::NAME);
             json.text_field("durability", &node.durability);
             json.flag_field("isPolling", self.gateway.options.waiting != WaitStrategy::Park);
             write_engine_placement(json, node.engine.as_ref());

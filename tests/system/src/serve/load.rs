@@ -107,6 +107,7 @@ fn several_rates_give_a_row_each_and_a_report_in_each_format() {
     }
     let conditions =
         format!(", outcry {}, without --low-latency, durability ", env!("CARGO_PKG_VERSION"));
+    assert_eq!(output.contains("started without `--release`"), build_profile::NOTICE.is_some());
     assert!(output.contains(&conditions) && page.contains(&conditions), "{output}");
     for (index, rate) in [60, 30].into_iter().enumerate() {
         let mut rows = output.lines().map(|line| {

@@ -30,6 +30,7 @@ fn a_failover_drill_kills_the_leader_and_loses_nothing() {
     let mut drill = outcry(folder.path(), &["drill", "failover", "--runs", "1", "--load", "100"]);
     let report = run_drill(&mut drill);
     assert_eq!(report["faults"][0]["fault"], "leader killed");
+    assert_eq!(report["conditions"]["nodes"][0]["isDevelopmentBuild"], cfg!(debug_assertions));
 }
 
 #[test]

@@ -6,6 +6,7 @@
       properties:
         isRunning: { type: boolean }
         version: { type: string }
+        build: { type: string, enum: [release, development] }
         durability: { type: string }
         isPolling: { type: boolean, description: "The order threads never sleep, as with --low-latency" }
         engine: { $ref: "#/components/schemas/Engine" }
