@@ -40,8 +40,9 @@ pub(crate) fn run(root: &Path, since: Option<&str>) -> Result<()> {
     })?;
     step("clippy");
     // On the entire workspace, because cargo checks only what changed and the crates that use it.
-    let clippy = ["clippy", "--workspace", "--all-targets", "--test=extended"];
-    call(cargo(root).args(clippy).args(["--", "-D", "warnings"]))?;
+    for targets in ["--all-targets", "--test=extended"] {
+        call(cargo(root).args(["clippy", "--workspace", targets, "--", "-D", "warnings"]))?;
+    }
     println!("check passed in {} s", started.elapsed().as_secs());
     if !coverage.changed_helpers.is_empty() {
         let helpers = listed(&coverage.changed_helpers);

@@ -4,7 +4,7 @@
 use crate::cargo::{call, cargo, output, target_folder};
 use crate::crates::CORE_TESTS;
 use crate::soak_cluster;
-use crate::testing::{ALL_TARGETS, Selection, cargo_test};
+use crate::testing::{SELECTIONS, Selection, cargo_test};
 use anyhow::{Context, Result, ensure};
 use std::env;
 use std::path::Path;
@@ -87,9 +87,11 @@ pub(crate) fn run(root: &Path, percent: u64, commands: Option<u64>) -> Result<()
 /// Runs all Rust tests. Those that CI shortens then take all of their cases.
 fn all_cases(root: &Path, seed: u64) -> Result<()> {
     println!("── all tests: OUTCRY_SOAK=1 OUTCRY_SEED={seed}");
-    let mut tests = cargo_test(root)?;
-    tests.args(ALL_TARGETS).arg("--no-fail-fast");
-    call(tests.env("OUTCRY_SOAK", "1").env("OUTCRY_SEED", seed.to_string()))
+    SELECTIONS.into_iter().try_for_each(|selection| {
+        let mut tests = cargo_test(root)?;
+        tests.args(selection).arg("--no-fail-fast");
+        call(tests.env("OUTCRY_SOAK", "1").env("OUTCRY_SEED", seed.to_string()))
+    })
 }
 
 /// Runs the system tests with servers that treat a few orders as they treat thousands.

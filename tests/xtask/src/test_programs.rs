@@ -4,7 +4,7 @@
 use crate::cargo::{cargo, output};
 use crate::crates::Row;
 use crate::testing;
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use serde_json::Value;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -26,8 +26,10 @@ pub(crate) struct TestProgram {
 pub(crate) fn build_tests(root: &Path) -> Result<Vec<TestProgram>> {
     let arguments = ["test", "--no-run", "--message-format=json-render-diagnostics"];
     let mut messages = Vec::new();
-    for line in output(cargo(root).args(arguments).args(testing::ALL_TARGETS))?.lines() {
-        messages.push(serde_json::from_str::<Value>(line).context("a message of cargo")?);
+    for selection in testing::SELECTIONS {
+        for line in output(cargo(root).args(arguments).args(selection))?.lines() {
+            messages.push(serde_json::from_str::<Value>(line).context("a message of cargo")?);
+        }
     }
     let is_test = |message: &&Value| message["profile"]["test"] == true;
     let outcry = messages
@@ -39,6 +41,10 @@ pub(crate) fn build_tests(root: &Path) -> Result<Vec<TestProgram>> {
     for message in messages.iter().filter(is_test) {
         let program = TestProgram::of(root, message, Path::new(outcry));
         programs.push(program.with_context(|| format!("cargo said {message}"))?);
+    }
+    for target in testing::SYSTEM_TARGETS {
+        let is_built = programs.iter().any(|program| program.target == target);
+        ensure!(is_built, "cargo has not built the tests of `{target}`");
     }
     Ok(programs)
 }

@@ -13,8 +13,10 @@ use std::{env, fs, thread};
 pub(crate) const SKIP_LOG: &str = "OUTCRY_SKIP_LOG";
 /// The test targets of `outcry`. Plain `cargo test` runs only the first.
 pub(crate) const SYSTEM_TARGETS: [&str; 2] = ["system", "extended"];
-/// Selects all tests. `--tests` leaves out a target with `test = false`.
-pub(crate) const ALL_TARGETS: [&str; 3] = ["--workspace", "--tests", "--test=extended"];
+/// Together these select all tests. Each needs its own call of cargo: `--tests` leaves out a target with
+/// `test = false`, even if `--test` names it.
+pub(crate) const SELECTIONS: [[&str; 2]; 2] =
+    [["--workspace", "--tests"], ["--workspace", "--test=extended"]];
 /// The variable with which random tests take their long form.
 pub(crate) const LONG: &str = "OUTCRY_LONG";
 /// Many tests wait for a server or a disk, so more of them run at once than there are cores.
@@ -26,18 +28,26 @@ pub(crate) fn run(root: &Path, arguments: &[&str]) -> Result<()> {
     call(&mut Command::new(root.join(".ci/tools")))?;
     // Cargo calls a run of no tests a success.
     let separator = (!arguments.contains(&"--")).then_some("--");
-    let mut list = cargo_test(root)?;
-    list.args(ALL_TARGETS).args(arguments).args(separator);
-    ensure!(lists_a_test(&mut list)?, "`cargo test {}` selects no test", arguments.join(" "));
+    let mut selections = Vec::new();
+    for selection in SELECTIONS {
+        if lists_a_test(cargo_test(root)?.args(selection).args(arguments).args(separator))? {
+            selections.push(selection);
+        }
+    }
+    ensure!(!selections.is_empty(), "`cargo test {}` selects no test", arguments.join(" "));
     with_skip_log(root, |log| {
-        let mut tests = cargo_test(root)?;
-        tests.args(ALL_TARGETS).arg("--no-fail-fast");
-        tests.args(arguments).env(SKIP_LOG, log).env(LONG, "1");
+        let mut commands = Vec::new();
+        for selection in selections {
+            let mut tests = cargo_test(root)?;
+            tests.args(selection).arg("--no-fail-fast").args(arguments);
+            tests.env(SKIP_LOG, log).env(LONG, "1");
+            commands.push(tests);
+        }
         // An argument may change the order of the tests, their threads or their output.
         if arguments.is_empty() {
-            test_times::run(vec![tests], test_threads()?)
+            test_times::run(commands, test_threads()?)
         } else {
-            call(&mut tests)
+            commands.iter_mut().try_for_each(call)
         }
     })
 }
