@@ -88,6 +88,13 @@ pub struct History {
     pub candles: usize,
 }
 
+impl History {
+    /// For a reader that never lists trades. It still keeps those of one summary, which its candles are completed from.
+    pub fn without_trade_lists(self) -> History {
+        History { trades: trades::SUMMARY_TRADES_MAX, aggregate_trades: 1, ..self }
+    }
+}
+
 impl Default for History {
     fn default() -> History {
         History { trades: 10_000, aggregate_trades: 10_000, candles: 1_500 }

@@ -12,9 +12,9 @@ use protocol::{MINUTE_NS, SECOND_NS, Side, Stamp, TradeId, notional};
 use crate::bar::{Bar, Candle};
 use crate::interval::Interval;
 use crate::market::Instrument;
-use crate::trades::TradeRow;
+use crate::trades::{SUMMARY_TRADES_MAX, TradeRow};
 
-const SUMMARY_TRADES: RangeInclusive<u64> = 2..=4;
+const SUMMARY_TRADES: RangeInclusive<u64> = 2..=SUMMARY_TRADES_MAX as u64;
 
 /// The seconds that a summary stands for, each with its trade and its bar.
 pub(crate) struct Summary {

@@ -6,6 +6,9 @@ use protocol::event::Trade;
 use protocol::{AggregateTradeId, Amount, OrderId, Price, Quantity, Side, Stamp, TradeId};
 use std::collections::VecDeque;
 
+/// The most trades that stand for one summary of a generated symbol.
+pub(crate) const SUMMARY_TRADES_MAX: usize = 4;
+
 part! {
     /// One trade.
     pub struct TradeRow {

@@ -12,7 +12,7 @@ use config::local::{FanoutSettings, Local};
 use fanout::{Exchange, Fanout, FanoutMetrics, StartPoint};
 use feed::shell::net::{NetOptions, tls_config};
 use gateway_core::{Host, Options};
-use marketdata::{History, Market};
+use marketdata::Market;
 use node::NodeHandle;
 use node::offline::{Folder, load};
 use node::venue::VenueState;
@@ -68,7 +68,7 @@ pub(crate) fn start(
 ) -> Result<Fanout> {
     let data = local.data_directory.clone();
     let log_id = format!("{:032x}", Folder::open(&data)?.node.identity.cluster);
-    let history = History { trades: 1, aggregate_trades: 1, ..local.gateway.history };
+    let history = local.gateway.history.without_trade_lists();
     let memory_ns = local.fanout.topics.iter().map(|topic| Relay::lookback_ns(topic)).max();
     let log = FanoutSource {
         data,

@@ -144,6 +144,17 @@ fn candles(market: &Market, interval: Interval, limit: usize, now: Stamp) -> Vec
 }
 
 #[test]
+fn a_reader_without_trade_lists_has_the_same_minutes_after_summaries() {
+    let mut played = Played::new(7);
+    played.idle_for_minutes(5);
+    let mut reader = market(History::default().without_trade_lists());
+    played.events.iter().for_each(|(event, stamp)| reader.apply(event, *stamp));
+    let minutes = |market| candles(market, Interval::Minutes1, 5, played.now());
+    assert_eq!(minutes(&played.market)[4].trades, 60);
+    assert_eq!(minutes(&reader), minutes(&played.market));
+}
+
+#[test]
 fn each_candle_and_ticker_equals_a_fresh_calculation() {
     let mut random = Random::new(test_support::seed());
     let mut played = Played::new(PriceModel::STOCK | 7);
