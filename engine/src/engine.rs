@@ -459,6 +459,7 @@ impl Engine {
             Command::RecallShares(recall) => self.recall_shares(recall, out),
             Command::SetLoan(set) => self.set_loan(set, out),
             Command::CheckMargin(check) => self.request_margin_check(check),
+            Command::BeginRound(begin) => self.begin_round(begin, out),
             Command::SetIdempotencyWindow(set) => self.set_idempotency_window(set, out),
             Command::NewOrderWithTerms(new) => self.new_order_with_terms(new, out),
             Command::NewOrderList(new) => self.new_order_list(new, out),

@@ -34,7 +34,7 @@ use std::path::Path;
 pub(crate) type ReadFile<'f> = &'f dyn Fn(&Path) -> std::result::Result<Vec<u8>, String>;
 
 /// The beginning of the transfer id of an account's `balances`.
-const OPENING: &str = "open/";
+const OPENING: &str = protocol::rounds::CONFIGURED_FUNDS;
 
 /// In `balances`, it stands for each base asset that is not named there.
 const OTHER_BASE_ASSETS: &str = "*";

@@ -9,15 +9,12 @@ use demo_flags::account::AccountFlags;
 use node::venue::{Rates, VenueState};
 use protocol::command::{AccountName, TransferId};
 use protocol::instrument::AssetName;
+use protocol::rounds::{CHOSEN_FUNDS, SHORT_SELLERS_FUNDS};
 use protocol::{Amount, FeeScope, SCALE};
 use tracing::warn;
 
 /// The owner of `KEY_A`.
 pub const ACCOUNT: &str = "demo-a";
-/// The beginning of the transfer ids of `--funds`. A later start recognizes them by it.
-const FUNDS_PREFIX: &str = "--funds/";
-/// The same for the cash of `--short-sales`.
-const SHORT_SALES_PREFIX: &str = "--short-sales/";
 /// The accounts that `--short-sales` is about: the owners of `KEY_A` and `KEY_B`.
 pub const SHORT_SELLERS: [&str; 2] = [ACCOUNT, "demo-b"];
 /// What each of them gets of each stock's currency. With much more, margin would never limit a bot.
@@ -72,7 +69,7 @@ pub(crate) fn is_of_flag(id: &TransferId) -> bool {
 }
 
 fn is_short_sellers_cash(id: &TransferId) -> bool {
-    id.as_str().starts_with(SHORT_SALES_PREFIX)
+    id.as_str().starts_with(SHORT_SELLERS_FUNDS)
 }
 
 /// Whether `--short-sales` has set this account's balances, in this start or an earlier one.
@@ -95,7 +92,7 @@ fn give_cash_alone(configured: &Venue, demo: &mut Venue, state: &VenueState) -> 
     }
     for account in accounts {
         for &asset in &currencies {
-            let id = TransferId::new(&format!("{SHORT_SALES_PREFIX}{account}/{asset}"))?;
+            let id = TransferId::new(&format!("{SHORT_SELLERS_FUNDS}{account}/{asset}"))?;
             let source = Source::Flag("short-sales".to_owned());
             demo.deposits.push(Deposit { id, account, asset, amount: SHORT_SELLER_CASH, source });
         }
@@ -104,7 +101,7 @@ fn give_cash_alone(configured: &Venue, demo: &mut Venue, state: &VenueState) -> 
 }
 
 fn is_chosen(id: &TransferId) -> bool {
-    id.as_str().starts_with(FUNDS_PREFIX)
+    id.as_str().starts_with(CHOSEN_FUNDS)
 }
 
 /// Whether `--funds` has set the account's balances, in this start or an earlier one.
@@ -138,7 +135,7 @@ pub fn with_funds(
         if !assets.contains(&asset) {
             add_unlisted(asset, &mut demo.venue)?;
         }
-        let id = TransferId::new(&format!("{FUNDS_PREFIX}{asset}"))?;
+        let id = TransferId::new(&format!("{CHOSEN_FUNDS}{asset}"))?;
         chosen.insert(
             id,
             Deposit { id, account, asset, amount, source: Source::Flag("funds".to_owned()) },

@@ -11,7 +11,10 @@ use crate::instrument::{AssetName, InstrumentDefinition, Symbol, SyntheticHistor
 use crate::mirror::{MoveClock, SetMirror, SetSourcePosition, UpdateMirror, WithdrawMirror};
 use crate::number::{Amount, Price, Quantity};
 use crate::price_model::SetPriceModel;
-pub use crate::request::{AccountName, ClientOrderId, CustomerAccount, OrderDetails, OrderRequest};
+pub use crate::request::{
+    AccountName, ClientOrderId, CustomerAccount, OrderDetails, OrderRequest, TransferId,
+};
+use crate::rounds::BeginRound;
 use crate::short_sales::{CheckMargin, RecallShares, SetLendingTerms, SetLoan, SetMarginRates};
 use crate::synthetic::{PlayTrades, SkipTradeIds};
 use crate::text::{Bytes, Text};
@@ -19,7 +22,6 @@ use crate::trading_day::{EndTradingDay, LiftHalt, SetLastClose, SetPhase, SetTra
 use crate::words::*;
 
 pub type ApiKey = Text<64>;
-pub type TransferId = Text<64>;
 
 /// Room for a sealed HMAC secret or a public key (RSA-4096 SPKI takes 550 bytes).
 pub const KEY_MATERIAL_LENGTH_MAX: usize = 640;
@@ -711,6 +713,7 @@ record_sum! {
         SetLoan,
         SkipAllIds,
         CheckMargin,
+        BeginRound,
     }
 }
 
@@ -756,7 +759,7 @@ envelope_accessors! {
     DeleveragePosition RestorePosition SkipOrderIds SkipAllIds SetPriceModel DefineAsset SetSourcePosition
     Fence Promote SetTradingCalendar SetCommissionAsset EndTradingDay SetPhase LiftHalt
     CancelProtectedOrders SetLastClose SetMarginRates SetLendingTerms RecallShares SetLoan
-    CheckMargin;
+    CheckMargin BeginRound;
     ContractOrderWithOptions AlgoOrderWithOptions ModificationWithOptions RestoreOrder
     SetTradingDays NewOrderWithDetails CancelReplaceWithDetails TimedFixLogon
     ModifyOrderWithDetails

@@ -97,6 +97,7 @@ impl Command {
             | Command::RecallShares(_)
             | Command::SetLoan(_)
             | Command::CheckMargin(_)
+            | Command::BeginRound(_)
             | Command::SetIdempotencyWindow(_)
             | Command::SetMirror(_)
             | Command::UpdateMirror(_)

@@ -15,6 +15,7 @@ use crate::number::{Amount, LevelQuantity, Price, Quantity};
 use crate::price_model::PriceModelSet;
 use crate::record::Record;
 use crate::reject::RejectReason;
+use crate::rounds::RoundBegan;
 use crate::short_sales::{
     BorrowFeeCharged, BuyInEnded, BuyInSet, LendingTermsSet, LoanChanged, MarginCalled,
     MarginRatesSet,
@@ -721,6 +722,7 @@ record_sum! {
         MarginCalled,
         BuyInSet,
         BuyInEnded,
+        RoundBegan,
     }
 }
 

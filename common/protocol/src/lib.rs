@@ -35,6 +35,7 @@ pub mod price_model;
 pub mod random;
 pub mod reject;
 mod request;
+pub mod rounds;
 pub mod rules;
 pub mod saved;
 pub mod short_sales;

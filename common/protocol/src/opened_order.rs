@@ -119,7 +119,8 @@ impl Event {
             | Event::BorrowFeeCharged(_)
             | Event::MarginCalled(_)
             | Event::BuyInSet(_)
-            | Event::BuyInEnded(_) => None,
+            | Event::BuyInEnded(_)
+            | Event::RoundBegan(_) => None,
         }
     }
 }

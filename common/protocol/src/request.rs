@@ -7,6 +7,7 @@ use crate::words::{OrderKind, QuantityUnit, ShortSale, Side, StpMode, TimeInForc
 
 pub type ClientOrderId = Text<36>;
 pub type AccountName = Text<32>;
+pub type TransferId = Text<64>;
 
 part! {
     /// A new order as the client submitted it.

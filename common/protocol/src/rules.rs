@@ -106,6 +106,9 @@ pub const RULES_STOCK_AUCTIONS: u32 = 22;
 /// (docs/internals/rules-short-sales.md §53 and §57).
 pub const RULES_BROKER_MARGIN: u32 = 22;
 
+/// From this version on, the log has the start of each round (docs/internals/rules-venue.md §2).
+pub const RULES_ROUNDS: u32 = 23;
+
 /// The highest order id that an operator can skip to. It leaves room below 2^63, where SQL and SBE end.
 pub const SKIPPED_ORDER_ID_MAX: u64 = 9_000_000_000_000_000_000;
 
@@ -169,6 +172,7 @@ impl Command {
             | Command::SetLoan(_) => RULES_SHORT_SALES,
             Command::SkipAllIds(_) => RULES_ID_SKIPS,
             Command::CheckMargin(_) => RULES_BROKER_MARGIN,
+            Command::BeginRound(_) => RULES_ROUNDS,
             _ => 0,
         }
     }

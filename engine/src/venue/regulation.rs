@@ -1,4 +1,5 @@
-//! Commands that set trading rules, calendars, risk limits and kill switches (docs/internals/rules.md §2, 11 and 13).
+//! Commands that set trading rules, calendars, risk limits and kill switches, or begin a round
+//! (docs/internals/rules.md §2, 11 and 13).
 
 use crate::engine::{CheckResult, Engine, require};
 use crate::event_buffer::EventBuffer;
@@ -11,6 +12,7 @@ use protocol::command::*;
 use protocol::event::*;
 use protocol::instrument::{AVERAGE_MINUTES_MAX, Symbol};
 use protocol::record::encode;
+use protocol::rounds::{BeginRound, RoundBegan};
 use protocol::*;
 
 /// The limit for multipliers and bands, in units of 10^-8: far above any real rule, and far below overflow.
@@ -93,6 +95,11 @@ impl Engine {
             let cause = MassCancelCause::Administrator;
             self.cancel_everything(account, InstrumentId::NONE, cause, out);
         }
+        Ok(())
+    }
+
+    pub(crate) fn begin_round(&self, begin: &BeginRound, out: &mut EventBuffer) -> CheckResult {
+        out.emit(RoundBegan { account: self.account_or_all(&begin.account)? });
         Ok(())
     }
 

@@ -180,6 +180,7 @@ fn named(command: &Command) -> CommandDetails {
         Command::DefineAccount(it) => (text(&it.name), None),
         Command::AddKey(it) => (text(&it.account), None),
         Command::SetKillSwitch(it) => (text(&it.account), None),
+        Command::BeginRound(begin) => (text(&begin.account), None),
         Command::SetBnbBurn(it) => (text(&it.account), None),
         Command::DelistInstrument(it) => (None, text(&it.symbol)),
         Command::SetSyntheticHistory(it) => (None, text(&it.symbol)),

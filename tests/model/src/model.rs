@@ -417,6 +417,7 @@ impl Model {
             Command::Transfer(command) => self.transfer(command),
             Command::SetRiskLimits(command) => self.set_risk_limits(command),
             Command::SetKillSwitch(command) => self.set_kill_switch(command),
+            Command::BeginRound(command) => self.begin_round(command),
             Command::SetTradingRules(command) => self.set_trading_rules(command),
             Command::SetCalendar(command) => self.set_calendar(command),
             Command::SetTradingCalendar(command) => self.set_trading_calendar(command),

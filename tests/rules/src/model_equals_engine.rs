@@ -203,7 +203,7 @@ mod random_markets {
         let missing: Vec<_> = closed.filter(|it| !kinds.contains(it)).collect();
         assert!(missing.is_empty(), "never {missing:?}");
         let closings = kinds.iter().filter(|kind| kind.starts_with("closed ")).count();
-        assert_eq!(kinds.len() - closings, 65, "{kinds:?}");
+        assert_eq!(kinds.len() - closings, 66, "{kinds:?}");
         let missing: Vec<_> =
             rejections_of_version_7().filter(|it| !of_commands.contains(it)).collect();
         assert!(missing.is_empty(), "these commands were never rejected so: {missing:?}");

@@ -15,7 +15,7 @@
 //! alice oco stop_loss sell 1 stop 90 / limit_maker sell 1 @ 110 [list=abc]
 //! alice opo buy 1 @ 100 / sell 0 @ 110             alice cancel list L1 | list=abc [as=id]
 //! mass cancel alice|all [BTCUSDT] [disconnect|client]     kill alice|venue on|off
-//! mass cancel alice orders=3-7
+//! mass cancel alice orders=3-7                     round alice|all
 //! risk alice|all BTCUSDT|all [notional 1000] [orders 5] [day 100] [collar 0.1] | none
 //! rules BTCUSDT [range 0.5..2] [reference 100] [band 0.05] [over 5] [auction 30s]
 //!     [buckets 10x1000ms] | none
@@ -204,6 +204,7 @@ impl StoryParser {
                 let account = name_or(words, "venue")?;
                 SetKillSwitch { envelope, account, engaged: next_switch(words)? }.into()
             }
+            "round" => rounds::BeginRound { envelope, account: name_or(words, "all")? }.into(),
             "bnb_burn" => {
                 let account = next_name(words)?;
                 SetBnbBurn { envelope, account, is_enabled: next_switch(words)? }.into()

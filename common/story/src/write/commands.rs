@@ -92,6 +92,8 @@ impl CommandFormatter<'_> {
                 write!(out, "risk {} {}", self.or_all(&it.account), self.or_all(&it.symbol))?;
                 write_risk_limits(&it.limits, out)
             }
+            Command::BeginRound(begin) if begin.account.is_empty() => write!(out, "round all"),
+            Command::BeginRound(begin) => write!(out, "round {}", self.named(&begin.account)),
             Command::SetKillSwitch(it) => {
                 let of = match it.account.is_empty() {
                     true => "venue".into(),

@@ -209,6 +209,10 @@ impl CommandFormatter<'_> {
                 write!(out, "risk {} {symbol}", self.account_or_all(it.account))?;
                 write_risk_limits(&it.limits, out)
             }
+            Event::RoundBegan(began) if began.account == AccountId::NONE => {
+                write!(out, "round all")
+            }
+            Event::RoundBegan(began) => write!(out, "round {}", self.account(began.account)),
             Event::KillSwitchSet(it) => {
                 let of = match it.account {
                     AccountId::NONE => "venue".into(),

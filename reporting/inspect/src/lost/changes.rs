@@ -128,6 +128,7 @@ impl LostChanges {
             | Event::MarginRatesSet(_)
             | Event::LendingTermsSet(_)
             | Event::TradingInterrupted(_)
+            | Event::RoundBegan(_)
             | Event::AuctionUncrossed(_)
             | Event::DelistingScheduled(_)
             | Event::InstrumentDelisted(_)

@@ -1,4 +1,6 @@
-//! Limits of accounts and the kill switch. (§13, §2)
+//! Limits of accounts, the kill switch and rounds. (§13, §2)
+
+use protocol::rounds::{BeginRound, RoundBegan};
 
 use super::limits::check_risk_limits;
 use super::prices::is_far;
@@ -34,6 +36,19 @@ impl Model {
             false => self.risk_limits.insert(key, limits),
         };
         self.emit(RiskLimitsSet { account, instrument, limits });
+        Ok(())
+    }
+
+    pub(super) fn begin_round(&mut self, command: &BeginRound) -> CheckResult {
+        if self.rules < 23 {
+            return Err(RejectReason::UnknownRules);
+        }
+        let account = if command.account.is_empty() {
+            AccountId::NONE
+        } else {
+            self.find_account(&command.account).ok_or(RejectReason::UnknownAccount)?
+        };
+        self.emit(RoundBegan { account });
         Ok(())
     }
 

@@ -3,6 +3,7 @@
 use super::*;
 use crate::venue::{risk_limits, trading_rules};
 use protocol::calendar::{Closure, SetTradingCalendar, TradingCalendar, UtcOffset};
+use protocol::rounds::BeginRound;
 
 impl RandomLog {
     pub(super) fn more_venue_command(&mut self) -> Command {
@@ -53,7 +54,11 @@ impl RandomLog {
                 };
                 let engaged = !self.random.one_in(4);
                 self.repairs.push(SetKillSwitch { envelope, account, engaged: false }.into());
-                SetKillSwitch { envelope, account, engaged }.into()
+                if engaged {
+                    SetKillSwitch { envelope, account, engaged }.into()
+                } else {
+                    BeginRound { envelope, account }.into()
+                }
             }
             22..29 => self.set_trading_rules(instrument),
             29..36 => self.set_calendar(instrument),

@@ -64,7 +64,10 @@ impl Exchange {
             238 | 239 => {
                 let account =
                     if choices.byte() < 128 { Text::EMPTY } else { account_name(choices) };
-                SetKillSwitch { envelope, account, engaged: choices.byte() >= 192 }.into()
+                match choices.byte() {
+                    0..32 => protocol::rounds::BeginRound { envelope, account }.into(),
+                    byte => SetKillSwitch { envelope, account, engaged: byte >= 192 }.into(),
+                }
             }
             240 => {
                 let permissions = match choices.byte() {
