@@ -44,6 +44,7 @@ pub fn spawn_tasks(
     view_thread: &Handle,
 ) {
     view_thread.spawn(web_ui::state::follow(Arc::clone(spot), faults));
+    view_thread.spawn(admin::follow_ranking(Arc::clone(gateway)));
     if gateway.options.plays_generated_markets {
         view_thread.spawn(generated_markets::play(Arc::clone(gateway)));
     }

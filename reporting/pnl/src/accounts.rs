@@ -1,21 +1,10 @@
 //! The trackers of several accounts, which read the events together and are saved together.
-//!
-//! The saved form is the format (u32, little endian), and then an archive of the trackers' fields.
 
 use protocol::event::CommandBegan;
 use protocol::{Event, Sequence, Stamp};
-use rkyv::rancor::Failure;
 use rkyv::{Archive, Deserialize, Serialize};
 
 use crate::events::EventTracker;
-
-/// Any change to the fields of a tracker is a new format, and the older ones must still be read.
-const FORMAT: u32 = 1;
-
-/// Error: the bytes are damaged, or a newer release has written them.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("the saved figures of profit and loss cannot be read")]
-pub struct Unreadable;
 
 /// The tracker of one account in one quote asset.
 #[derive(Debug, Clone, Archive, Serialize, Deserialize)]
@@ -55,6 +44,7 @@ impl TrackedAccounts {
                 account.last_command = command.sequence;
                 account.events.end_command();
             }
+            account.is_truncated &= !account.events.begins_round(event);
             account.events.apply(event, command.stamp);
         }
     }
@@ -65,15 +55,5 @@ impl TrackedAccounts {
             account.events.end_command();
             account.events.tracker.advance(self.now);
         }
-    }
-
-    pub fn save(&self) -> Vec<u8> {
-        let archive = rkyv::to_bytes::<Failure>(self).expect("a tracker has only plain data");
-        [&FORMAT.to_le_bytes(), archive.as_slice()].concat()
-    }
-
-    pub fn load(bytes: &[u8]) -> Result<TrackedAccounts, Unreadable> {
-        let archive = bytes.strip_prefix(&FORMAT.to_le_bytes()).ok_or(Unreadable)?;
-        rkyv::from_bytes::<TrackedAccounts, Failure>(archive).map_err(|_| Unreadable)
     }
 }

@@ -212,6 +212,7 @@ impl EventTracker {
                 }
                 self.close(closed.order);
             }
+            _ if self.begins_round(event) => self.restart(),
             _ => self.apply_futures(event),
         }
     }
@@ -229,6 +230,26 @@ impl EventTracker {
                 is_other(filled.account) && !self.mirrors.contains_key(&filled.instrument)
             }
             _ => false,
+        }
+    }
+
+    pub(crate) fn begins_round(&self, event: &Event) -> bool {
+        let Event::RoundBegan(began) = event else { return false };
+        self.account.is_some_and(|account| began.includes(account))
+    }
+
+    /// Whether some mirror has had no trade yet, and so is valued by its book.
+    pub(crate) fn takes_prices_from_books(&self) -> bool {
+        !self.quoted.is_empty()
+    }
+
+    /// Values a symbol or a contract at a price that no event has.
+    pub(crate) fn value_at(&mut self, instrument: InstrumentId, price: Price, now: Stamp) {
+        self.tracker.advance(now);
+        if self.tracker.wallet_of(instrument).is_some() {
+            self.tracker.set_mark(instrument, price, now);
+        } else {
+            self.set_price(instrument, price);
         }
     }
 
@@ -252,9 +273,13 @@ impl EventTracker {
 
     fn restart_if_settling(&mut self) {
         if self.sources.is_settling(self.tracker.now) {
-            self.tracker.restart();
-            self.rejected.clear();
+            self.restart();
         }
+    }
+
+    fn restart(&mut self) {
+        self.tracker.restart();
+        self.rejected.clear();
     }
 
     fn apply_futures(&mut self, event: &Event) {

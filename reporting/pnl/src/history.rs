@@ -26,7 +26,7 @@ const LENGTHS_S: [u64; 13] =
     [1, 5, 10, 30, 60, 300, 900, 1_800, 3_600, 7_200, 14_400, 43_200, 86_400];
 
 /// The account at the last price of an interval.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Archive, Serialize, Deserialize)]
 pub struct EquityPoint {
     pub time: Stamp,
     pub value: Amount,
@@ -227,7 +227,7 @@ fn length_from(ns: u64) -> u64 {
     listed.unwrap_or_else(|| ns.div_ceil(day_ns).next_power_of_two().saturating_mul(day_ns))
 }
 
-fn push_equity(points: &mut Vec<EquityPoint>, point: EquityPoint, interval_ns: u64) {
+pub(crate) fn push_equity(points: &mut Vec<EquityPoint>, point: EquityPoint, interval_ns: u64) {
     match points.last_mut().filter(|it| it.time.0 / interval_ns == point.time.0 / interval_ns) {
         Some(last) => *last = EquityPoint { drawdown: last.drawdown.max(point.drawdown), ..point },
         None => points.push(point),

@@ -7,7 +7,8 @@
 //! history database rows ──┘
 //! ```
 //!
-//! A backtest has a [`WholeTracker`], with one `EventTracker` for spot and one for each futures wallet.
+//! A backtest has a [`WholeTracker`], with one `EventTracker` for spot and one for each futures wallet. A [`Ranking`] has
+//! the same for each account.
 //!
 //! It does no I/O and reads no clock.
 
@@ -20,8 +21,11 @@ mod history;
 mod holdings;
 mod ledger;
 mod math;
+mod parts;
 mod periods;
 mod prices;
+mod ranking;
+mod saved;
 mod short_sales;
 mod size;
 mod size_warnings;
@@ -35,7 +39,7 @@ mod tracker;
 mod waiting;
 mod whole;
 
-pub use accounts::{TrackedAccount, TrackedAccounts, Unreadable};
+pub use accounts::{TrackedAccount, TrackedAccounts};
 pub use events::EventTracker;
 pub use futures::FuturesSummary;
 pub use history::{Candle, EquityPoint, FillRow, History, ROWS_MAX, RoundTrip, SHARPE_DAYS_MIN};
@@ -43,6 +47,10 @@ pub use ledger::LEFTOVER_PARTS;
 pub use math::{Ratio, mul_div};
 pub use periods::{Period, Periods};
 pub use prices::default_quote;
+pub use ranking::{
+    RANKED_ACCOUNTS_MAX, Ranking, RankingScope, Standing, Standings, TooManyAccounts,
+};
+pub use saved::{SavedFigures, Unreadable};
 pub use short_sales::ShortSalesSummary;
 pub use size::Size;
 pub use summary::{RejectedOrders, Summary, SymbolSummary, TooLarge};

@@ -1,14 +1,13 @@
 //! The whole account: spot and all futures wallets, in one currency.
 
-use protocol::{Amount, AssetId, Event, Stamp};
+use protocol::{Amount, Event, Stamp};
 
 use crate::early_prices::EarlyPrices;
 use crate::events::EventTracker;
-use crate::growth::Growth;
-use crate::history::{EquityPoint, History};
+use crate::history::History;
 use crate::math::Ratio;
+use crate::parts::{Conversion, Part, Total};
 use crate::periods::{Periods, Standing};
-use crate::prices::Prices;
 use crate::size::Size;
 use crate::summary::{RejectedOrders, Summary, SymbolSummary, TooLarge};
 use crate::totals::Totals;
@@ -55,18 +54,6 @@ impl WholeAccount {
     }
 }
 
-struct Part {
-    events: EventTracker,
-    /// The spot asset in which it counts.
-    asset: String,
-    /// What has been paid into it as of the last measurement, in that asset.
-    paid_in: i128,
-}
-
-/// Converts the amounts of a part to the currency of the total.
-#[derive(Clone, Copy)]
-struct Conversion<'a>(Option<(&'a Prices, AssetId)>);
-
 /// Follows all parts. The total is measured when all events of a time have been applied, so that both legs of a hedge
 /// have moved.
 pub struct WholeTracker {
@@ -75,26 +62,11 @@ pub struct WholeTracker {
     main: usize,
     shift_ns: i64,
     now: Stamp,
-    from: Option<Stamp>,
-    has_started: bool,
-    start_value: i128,
-    transfers: i128,
-    value: i128,
-    growth: Growth,
+    measured: Total,
     history: History,
     periods: Periods,
     in_market_ns: u64,
     early_prices: EarlyPrices,
-}
-
-impl Conversion<'_> {
-    fn of(self, amount: i128) -> i128 {
-        self.0.map_or(amount, |(prices, asset)| prices.value(asset, amount))
-    }
-
-    fn amount(self, amount: Amount) -> Amount {
-        Amount(self.of(amount.0))
-    }
 }
 
 impl WholeTracker {
@@ -108,19 +80,13 @@ impl WholeTracker {
                     .with_candles(layout.interval_ns),
             ),
             asset: asset.to_owned(),
-            paid_in: 0,
         };
         WholeTracker {
             parts: [(currency, currency)].iter().chain(&layout.wallets).map(part).collect(),
             main: main.map_or(0, |index| index + 1),
             shift_ns: layout.shift_ns,
             now: Stamp(0),
-            from: None,
-            has_started: false,
-            start_value: 0,
-            transfers: 0,
-            value: 0,
-            growth: Growth::default(),
+            measured: Total::default(),
             history: History::new(layout.interval_ns),
             periods: Periods::new(layout.split),
             in_market_ns: 0,
@@ -136,7 +102,7 @@ impl WholeTracker {
         match event {
             Event::CommandBegan(_) => {
                 self.apply_early_prices(stamp);
-                if stamp > self.now || !self.has_started {
+                if stamp > self.now || !self.measured.has_started {
                     self.end_moment(stamp);
                 }
             }
@@ -171,15 +137,6 @@ impl WholeTracker {
         &self.parts[0].events.tracker
     }
 
-    /// `None` while no spot price connects the part's asset with the currency.
-    fn conversion(&self, part: &Part) -> Option<Conversion<'_>> {
-        let prices = &self.spot().prices;
-        if part.asset == prices.quote_name {
-            return Some(Conversion(None));
-        }
-        Some(Conversion(Some((prices, prices.valued(&part.asset)?))))
-    }
-
     fn measure_and_advance(&mut self, next: Stamp) {
         self.measure();
         if self.parts.iter().any(|part| part.events.tracker.is_in_market()) {
@@ -189,42 +146,11 @@ impl WholeTracker {
     }
 
     fn measure(&mut self) {
-        let mut arrived = 0;
-        self.value = 0;
-        self.growth.may_be_negative = self.spot().short_sales.is_some();
-        for index in 0..self.parts.len() {
-            let part = &self.parts[index];
-            let Some(conversion) = self.conversion(part) else { continue };
-            let tracker = &part.events.tracker;
-            let paid_in = tracker.start_value + tracker.transfers;
-            arrived += conversion.of(paid_in - part.paid_in);
-            self.value += conversion.of(tracker.value());
-            self.parts[index].paid_in = paid_in;
-        }
-        if arrived != 0 {
-            *(if self.has_started { &mut self.transfers } else { &mut self.start_value }) +=
-                arrived;
-            self.growth.mark(self.value - arrived);
-            self.growth.restart(self.value);
-            self.from.get_or_insert(self.now);
-        }
-        self.has_started |= self.parts.iter().any(|part| part.events.tracker.has_started);
-        let drawdown = self.growth.mark(self.value);
-        if self.from.is_some() {
-            let total_return = self.growth.total_return();
-            self.history.add_equity(EquityPoint {
-                time: self.now,
-                value: Amount(self.value),
-                total_return,
-                drawdown,
-            });
-            let time = Stamp(self.now.0.saturating_add_signed(-self.shift_ns));
-            self.periods.add(Standing { time, profit: self.profit(), total_return });
-        }
-    }
-
-    fn profit(&self) -> Amount {
-        Amount(self.value - self.start_value - self.transfers)
+        let Some(point) = self.measured.measure(&self.parts, self.now) else { return };
+        self.history.add_equity(point);
+        let time = Stamp(self.now.0.saturating_add_signed(-self.shift_ns));
+        let profit = self.measured.profit();
+        self.periods.add(Standing { time, profit, total_return: point.total_return });
     }
 
     /// Returns the figures after the last event. `rejections` are as for [`EventTracker::summary`].
@@ -255,27 +181,27 @@ impl WholeTracker {
             Some(total) => (total, Some(main)),
             None => (main, None),
         };
-        let run_ns = self.from.map_or(0, |from| end.0 - from.0);
+        let run_ns = self.measured.from.map_or(0, |from| end.0 - from.0);
         let time_in_market = Ratio::of(self.in_market_ns.into(), run_ns.into());
         Ok(WholeAccount { total, main, parts, periods: self.periods, time_in_market })
     }
 
     fn total(&self, main: &Summary, used: &[(usize, &Performance)]) -> Performance {
-        let growth = Some(self.growth).filter(|growth| growth.is_defined);
+        let growth = Some(self.measured.growth).filter(|growth| growth.is_defined);
         let mut total = Summary {
             quote: self.spot().prices.quote_name.clone(),
-            from: self.from.unwrap_or(self.now),
+            from: self.measured.from.unwrap_or(self.now),
             to: self.now,
-            start_value: Amount(self.start_value),
-            end_value: Amount(self.value),
-            transfers: Amount(self.transfers),
+            start_value: Amount(self.measured.start_value),
+            end_value: Amount(self.measured.value),
+            transfers: Amount(self.measured.transfers),
             funds_value: None,
-            profit: self.profit(),
+            profit: self.measured.profit(),
             total_return: growth.map(|growth| growth.total_return()),
             drawdown_max: growth.map(|growth| growth.drawdown_max),
             // These are what the parts leave unexplained, so they include the change of a wallet's exchange rate.
-            unrealized: self.profit(),
-            holdings_profit: self.profit(),
+            unrealized: self.measured.profit(),
+            holdings_profit: self.measured.profit(),
             realized: Amount::ZERO,
             round_trips: 0,
             wins: 0,
@@ -292,7 +218,7 @@ impl WholeTracker {
         for &(index, Performance { summary, history: of_part }) in used {
             let part = &self.parts[index];
             total.rejections.extend_from_slice(&summary.rejections);
-            let Some(conversion) = self.conversion(part) else {
+            let Some(conversion) = Conversion::for_part(&self.parts, part) else {
                 total.other_wallets.push(summary.quote.clone());
                 continue;
             };

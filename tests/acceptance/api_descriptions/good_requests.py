@@ -230,6 +230,8 @@ def good_bodies() -> dict[str, list[dict[str, Any]]]:
     money = {"account": "demo-a", "asset": "USDT", "amount": "1"}
     return {
         "adminDefineAccount": [{"name": "carol"}],
+        "adminAddRankedAccounts": [{"names": ["erin"], "funds": {"USDT": "100"}}],
+        "adminResetAccounts": [{"names": ["dave"]}],
         "adminChangeAccount": [{"tradeGroup": 7, "shortSales": True}],
         "adminAddKey": [{}, {"key": "given", "secret": "secret"}],
         "adminChangeKey": [{"permissions": ["TRADE"]}],
@@ -273,6 +275,8 @@ def path_parts(operation: schemathesis.APIOperation, name: str) -> dict[str, Any
     if "/checkpoints/" in operation.path:
         change("POST", "checkpoints", {"name": "demo-b"})
     there = {"name": "demo-b", "symbol": "BNBUSDT", "key": name, "client": "nobody", "venue": "generated"}
+    if operation.path.endswith("/ranking/reset"):
+        change("POST", "ranking/accounts", {"names": ["dave"]})
     if "/faults/" in operation.path:
         there["name"] = name
         change("PUT", f"faults/{name}", HARMLESS_FAULT)

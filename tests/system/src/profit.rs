@@ -25,6 +25,7 @@ struct Valuation {
     /// Self-trade prevention has moved assets of these accounts.
     has_moved: Vec<AccountId>,
     fees_in_bnb: u64,
+    rounds: u64,
     bnb: AssetId,
 }
 
@@ -84,6 +85,12 @@ impl Valuation {
                 let sign = if it.direction == TransferDirection::Deposit { 1 } else { -1 };
                 self.pay_in(it.account, it.asset, sign * it.amount.0);
             }
+            Event::RoundBegan(began) => {
+                for &account in self.names.values().filter(|account| began.includes(**account)) {
+                    self.paid_in.insert(account, self.total(account));
+                }
+                self.rounds += 1;
+            }
             Event::MatchPrevented(it) if it.mode == StpMode::Transfer => {
                 self.has_moved.extend([it.maker_account, it.taker_account]);
             }
@@ -98,22 +105,27 @@ impl Valuation {
 }
 
 /// Returns the numbers of fills that were checked in full, of fees in BNB, of accounts with transfers, of those
-/// with borrow fees, and of buy-ins.
-fn check(seed: u64, log: RandomLog) -> [u64; 5] {
+/// with borrow fees, of buy-ins, and of new rounds. Without `has_rounds`, the figures cover the whole log.
+fn check(seed: u64, log: RandomLog, has_rounds: bool) -> [u64; 6] {
     let names = Vec::from_iter((1..=ACCOUNTS).map(|it| format!("member{it}")));
     let mut trackers =
         Vec::from_iter(names.iter().map(|it| EventTracker::new(it, Tracker::new("USDT", None))));
-    let (mut valuation, mut counts) = (Valuation::default(), [0; 5]);
+    let (mut valuation, mut counts) = (Valuation::default(), [0; 6]);
     log.play(6_000, |sequence, stamp, events| {
-        // A mirror without trades would be valued at the middle of its book.
-        for event in events.iter().filter(|it| !matches!(it, Event::MirrorSet(_))) {
+        let is_passed_on = |event: &&Event| match event {
+            // A mirror without trades would be valued at the middle of its book.
+            Event::MirrorSet(_) => false,
+            Event::RoundBegan(_) => has_rounds,
+            _ => true,
+        };
+        for event in events.iter().filter(is_passed_on) {
             valuation.apply(event);
             trackers.iter_mut().for_each(|it| it.apply(event, stamp));
         }
         if sequence.0 % 500 != 0 {
             return;
         }
-        counts = [0, valuation.fees_in_bnb, 0, 0, 0];
+        counts = [0, valuation.fees_in_bnb, 0, 0, 0, valuation.rounds];
         for (name, tracker) in names.iter().zip(&mut trackers) {
             let (it, account) = (tracker.summary(Vec::new()).unwrap(), valuation.names[name]);
             let (profit, at) = (
@@ -149,7 +161,7 @@ fn realized_and_unrealized_profit_less_fees_is_the_change_in_value() {
     let (first, mut sums) = (test_support::seed(), [0; 5]);
     for seed in (0..6).map(|it| first.wrapping_add(it)) {
         for log in [RandomLog::new(seed, shape), RandomLog::extended(seed, shape)] {
-            sums.iter_mut().zip(check(seed, log)).for_each(|(sum, count)| *sum += count);
+            sums.iter_mut().zip(check(seed, log, false)).for_each(|(sum, count)| *sum += count);
         }
     }
     assert!(sums[0] > 5_000 && sums[1] > 0 && sums[2] > 0, "{sums:?}");
@@ -160,10 +172,22 @@ fn loans_change_no_wealth_and_their_fees_are_part_of_the_profit() {
     let shape = Shape { accounts: ACCOUNTS, instruments: 4, open_orders: 100, ..Shape::default() };
     let mut sums = [0; 5];
     for seed in 0..24 {
-        let counts = check(seed, RandomLog::short_sales(seed, shape));
+        let counts = check(seed, RandomLog::short_sales(seed, shape), false);
         sums.iter_mut().zip(counts).for_each(|(sum, count)| *sum += count);
     }
     assert!(sums[0] > 1_000 && sums[3] > 0 && sums[4] > 0, "{sums:?}");
+}
+
+#[test]
+fn the_profit_of_a_round_is_the_change_in_value_since_its_start() {
+    let shape = Shape { accounts: ACCOUNTS, instruments: 4, open_orders: 100, ..Shape::default() };
+    let mut rounds = 0;
+    for seed in 0..4 {
+        for log in [RandomLog::extended(seed, shape), RandomLog::short_sales(seed, shape)] {
+            rounds += check(seed, log, true)[5];
+        }
+    }
+    assert!(rounds > 0);
 }
 
 #[test]
@@ -195,7 +219,10 @@ fn trackers_that_read_together_and_are_saved_give_the_figures_of_single_ones() {
                 return;
             }
             together.end_command();
-            together = TrackedAccounts::load(&together.save()).unwrap();
+            let saved =
+                pnl::SavedFigures { accounts: std::mem::take(&mut together), ranking: None }
+                    .to_bytes();
+            together = pnl::SavedFigures::load(&saved).unwrap().accounts;
             for (single, tracked) in singles.iter_mut().zip(&mut together.all) {
                 let expected = single.summary(Vec::new());
                 assert_eq!(tracked.events.summary(Vec::new()), expected, "seed {seed}, {sequence}");
@@ -204,4 +231,57 @@ fn trackers_that_read_together_and_are_saved_give_the_figures_of_single_ones() {
         });
     }
     assert!(fills > 1_000, "{fills}");
+}
+
+#[test]
+fn a_ranking_is_the_same_whenever_it_is_read_or_saved_and_counts_every_fill() {
+    let seed = test_support::seed();
+    let shape = Shape { accounts: ACCOUNTS, open_orders: 100, ..Shape::default() };
+    let mut fills = 0;
+    for log in [
+        RandomLog::extended(seed, shape),
+        RandomLog::short_sales(seed, shape),
+        RandomLog::futures(seed, shape),
+    ] {
+        let wallets = vec![("USDT.F".to_owned(), "USDT".to_owned())];
+        let scope =
+            pnl::RankingScope { currency: "USDT".to_owned(), wallets, left_out: Vec::new() };
+        let mut undisturbed = pnl::Ranking::new(scope);
+        let mut disturbed = undisturbed.clone();
+        let mut singles =
+            ["USDT", "USDT.F"].map(|quote| EventTracker::new("member1", Tracker::new(quote, None)));
+        log.play(2_000, |sequence, stamp, events| {
+            for event in events {
+                undisturbed.apply(event, stamp);
+                disturbed.apply(event, stamp);
+                singles.iter_mut().for_each(|single| single.apply(event, stamp));
+            }
+            if sequence.0 % 100 != 0 {
+                return;
+            }
+            let standings = disturbed.standings().unwrap();
+            assert_eq!(
+                standings,
+                undisturbed.clone().standings().unwrap(),
+                "seed {seed}, {sequence}"
+            );
+            let saved = pnl::SavedFigures {
+                accounts: TrackedAccounts::default(),
+                ranking: Some(disturbed.clone()),
+            };
+            disturbed = pnl::SavedFigures::load(&saved.to_bytes()).unwrap().ranking.unwrap();
+            let Some(member) = standings.accounts.iter().find(|account| account.name == "member1")
+            else {
+                return;
+            };
+            let summaries = singles
+                .iter_mut()
+                .map(|single| single.summary(Vec::new()).map(|summary| summary.fills));
+            if let Ok(expected) = summaries.sum::<Result<u64, _>>() {
+                assert_eq!(member.fills, expected, "seed {seed}, {sequence}");
+                fills += expected;
+            }
+        });
+    }
+    assert!(fills > 100, "{fills}");
 }

@@ -85,7 +85,7 @@ pub(crate) const ROWS: &[Row] = &[
     row("tools/top", "top", "protocol sdk").system_tests("serve::top"),
     row("clients/colo", "colo", "protocol platform bus marketdata accounts").system_tests("serve::processes::co_located"),
     row("reporting/html-page", "html-page", "protocol").system_tests("serve::backtest").suites("backtest"),
-    row("reporting/pnl", "pnl", "protocol").system_tests("profit serve::performance").suites("backtest_comparison"),
+    row("reporting/pnl", "pnl", "protocol generator").system_tests("profit serve::performance serve::rounds").suites("backtest_comparison"),
     row("reporting/history", "history", "protocol platform cli-support store tls bus marketdata accounts pnl").system_tests("history report_page serve::history serve::report"),
     row("reporting/inspect", "inspect", "protocol user-input cli-support store bus story engine node marketdata").system_tests("copies determinism explain serve::report::futures serve::standby::promotion").suites("releases"),
     row("tools/random-market", "random-market", "protocol engine").system_tests("determinism"),

@@ -10,7 +10,8 @@ use fanout::FanoutMetrics;
 use gateway_core::state::access::TokenGuard;
 use gateway_core::state::host::{
     Cluster, EventStore, ExplainError, FanoutStatus, Host, ItchStatus, MirrorControl, NodeFaults,
-    NodeState, NodeStatus, PerformanceQuery, ReportState, Secrets, SiteControl, StageTimer,
+    NodeState, NodeStatus, PerformanceQuery, RankingQuery, ReportState, Secrets, SiteControl,
+    StageTimer,
 };
 use inspect::explain;
 use marketdata::mirror::{ClockCallback, ClockRequest, ClockState, Fidelity, InlineReader};
@@ -33,6 +34,7 @@ use crate::run_state::RunState;
 use crate::sources::clock_requests::ClockRequests;
 use crate::start::Startup;
 use crate::views::performance::PerformanceReader;
+use crate::views::ranking::RankingReader;
 
 /// The host of a gateway whose node runs. `times` is `None` if latency is not measured, and `fanout` is
 /// `None` if no events are published to other machines.
@@ -69,6 +71,7 @@ pub(crate) fn with_node(
         store: Box::new(DataFolder {
             node,
             performance: PerformanceReader::new(&data, readers),
+            ranking: RankingReader::new(&data, readers),
             started: Instant::now(),
             data,
             mirror_status,
@@ -256,6 +259,7 @@ struct DataFolder {
     node: NodeLink,
     data: PathBuf,
     performance: PerformanceReader,
+    ranking: RankingReader,
     started: Instant,
     /// Provides the clock of a recorded market, by which the lag of a report is measured.
     mirror_status: Option<Arc<MirrorStatus>>,
@@ -290,6 +294,10 @@ impl EventStore for DataFolder {
 
     fn performance(&self, query: PerformanceQuery) -> Result<String, (u16, String)> {
         self.performance.read(query)
+    }
+
+    fn ranking(&self, query: &RankingQuery) -> Result<String, (u16, String)> {
+        self.ranking.read(query)
     }
 
     fn request_snapshot(&self) {

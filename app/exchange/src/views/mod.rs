@@ -5,6 +5,7 @@
 pub(crate) mod early;
 pub(crate) mod history_repair;
 pub mod performance;
+pub(crate) mod ranking;
 pub(crate) mod read_models;
 pub(crate) mod saved_performance;
 pub(crate) mod view_snapshots;

@@ -8,7 +8,8 @@ use anyhow::{Result, ensure};
 use bus::{EventReader, Readers, SavedViews};
 use node::offline::Folder;
 use node::venue::VenueState;
-use pnl::{EventTracker, TrackedAccount, TrackedAccounts, Tracker};
+use pnl::{EventTracker, SavedFigures, TrackedAccount, TrackedAccounts, Tracker};
+use protocol::Event;
 use store::SnapshotFacts;
 use store::segment::LogKind;
 
@@ -32,7 +33,7 @@ pub(crate) struct Following {
     pub(crate) reader: EventReader,
 }
 
-/// Returns the part of the views for the snapshot of this state. It is empty while the event log has the whole history,
+/// Returns the trackers for the snapshot of this state. There are none while the event log has the whole history,
 /// and retention can remove none of it.
 pub(crate) fn as_of(
     (facts, state): (&SnapshotFacts, &VenueState),
@@ -40,7 +41,7 @@ pub(crate) fn as_of(
     has_retention: bool,
     candle_ns: u64,
     stop: &AtomicBool,
-) -> Result<Vec<u8>> {
+) -> Result<TrackedAccounts> {
     let folder = Folder::open(data)?;
     // Retention removes only whole segments that the saved views have passed.
     let segments = store::inspect(folder.storage.as_ref(), &folder.data_dir.log)?.segments;
@@ -48,7 +49,7 @@ pub(crate) fn as_of(
         segments.iter().filter(|segment| LogKind::Events.is_segment_file(&segment.path));
     let is_in_first_segment = of_events.count() == 1;
     if begins_at(&folder)? == 0 && (!has_retention || is_in_first_segment) {
-        return Ok(Vec::new());
+        return Ok(TrackedAccounts::default());
     }
     let mut accounts = TrackedAccounts::default();
     for mut following in follow(&subjects(state), candle_ns, (data, readers), facts.sequence)? {
@@ -59,7 +60,7 @@ pub(crate) fn as_of(
         following.accounts.end_command();
         accounts.all.append(&mut following.accounts.all);
     }
-    Ok(accounts.save())
+    Ok(accounts)
 }
 
 /// Each account with a key, except the demo's bots, in each quote asset and futures wallet.
@@ -104,7 +105,7 @@ pub(crate) fn follow(
 fn newest_saved(data: &Path, readers: &Readers, last: u64) -> Option<Following> {
     SavedViews::all_usable(data, readers).filter(|views| views.facts.sequence <= last).find_map(
         |views| {
-            let accounts = TrackedAccounts::load(views.parts().performance?).ok()?;
+            let accounts = SavedFigures::load(views.parts().performance?).ok()?.accounts;
             Some(Following { accounts, reader: views.reader(readers).ok()? })
         },
     )
@@ -127,7 +128,9 @@ fn begin(
         return Ok(Following { accounts, reader: EventReader::from_start(readers)? });
     };
     let state = VenueState::of(&engine);
-    let events = describe(&engine, &state);
+    let mut events = describe(&engine, &state);
+    // The balances include them, and an asset that was spent has no balance that would correct its deposit.
+    events.retain(|event| !matches!(event, Event::TransferExecuted(_)));
     for (tracked, subject) in accounts.all.iter_mut().zip(subjects) {
         events.iter().for_each(|event| tracked.events.apply(event, engine.now()));
         tracked.is_truncated = state.accounts.keys().any(|name| name.as_str() == subject.account);

@@ -21,12 +21,13 @@ use marketdata::orders::OrderBooks;
 use node::Pacer;
 use node::venue::VenueState;
 use parking_lot::Mutex;
+use pnl::SavedFigures;
 use protocol::Sequence;
 use store::{CursorKind, SnapshotFacts};
 use tracing::warn;
 
 use super::read_models::{EVENTS_PER_POLL, ReadModels};
-use super::saved_performance;
+use super::{ranking, saved_performance};
 use crate::snapshot_state::order_books;
 use crate::start::Startup;
 use crate::views::{Rebuild, stored_order_books};
@@ -239,13 +240,12 @@ impl ViewSnapshots {
         let clock = self.host.mirrors.as_ref().and_then(|mirrors| mirrors.clock());
         let candle_ns = clock.map_or(0, |clock| clock.candle_ns);
         let log = (self.data.as_path(), &self.readers);
-        saved_performance::as_of(
-            (facts, &VenueState::of(engine)),
-            log,
-            self.has_retention,
-            candle_ns,
-            stop,
-        )
+        let snapshot = (facts, &VenueState::of(engine));
+        let figures = SavedFigures {
+            accounts: saved_performance::as_of(snapshot, log, self.has_retention, candle_ns, stop)?,
+            ranking: ranking::as_of(snapshot, log, stop)?,
+        };
+        Ok(figures.to_bytes())
     }
 
     /// Returns the order-by-order books as of a snapshot. Unlike the engine's orders, they have the ids that clients

@@ -348,7 +348,7 @@ fn is_held_as_margin(views: &Views, name: AccountName, asset: AssetName, amount:
         && balances.any(|(id, own)| views.market.asset(id) == Some(&asset) && own.free >= amount)
 }
 
-fn account_name(text: &str) -> Result<AccountName, ApiError> {
+pub(super) fn account_name(text: &str) -> Result<AccountName, ApiError> {
     match AccountName::new(text) {
         Ok(name) if is_name(text) && !text.contains('/') => Ok(name),
         _ => Err(rejection(

@@ -16,14 +16,17 @@ mod mirror;
 mod orders;
 mod performance;
 mod price_move;
+mod ranking;
 mod repairs;
 mod request;
 mod requests;
 mod revert;
 mod risk;
+mod rounds;
 mod rules;
 mod short_sales;
 mod standby;
+mod steps;
 mod test_report;
 mod trading_days;
 mod venue;
@@ -46,6 +49,7 @@ use gateway_core::wire::listener::Peer;
 use gateway_core::wire::origin::{allow_origin, check_operator, configured_origin};
 use gateway_faults::{Faults, handle_admin};
 use protocol::TransferDirection;
+pub(crate) use ranking::follow as follow_ranking;
 pub(crate) use request::send;
 use request::{Admin, AdminResult, rejection};
 pub(crate) use standby::write_site;
@@ -144,6 +148,7 @@ fn needs_current_state(method: &Method, path: &[&str]) -> bool {
             "risk",
             "kill-switch",
             "orders",
+            "ranking",
         ]
         .contains(first),
         [] => false,
@@ -188,6 +193,9 @@ impl Admin<'_> {
             ("GET", ["accounts", name, "stocks"]) => self.stocks(name),
             ("GET", ["accounts", name, "keys"]) => self.keys(Some(name)).await,
             ("POST", ["accounts", name, "keys"]) => self.add_key(name).await,
+            ("GET", ["ranking"]) => self.ranking().await,
+            ("POST", ["ranking", "accounts"]) => self.add_ranked_accounts().await,
+            ("POST", ["ranking", "reset"]) => self.reset_accounts().await,
             ("GET", ["keys"]) => self.keys(None).await,
             ("PUT", ["keys", key]) => self.change_key(key).await,
             ("DELETE", ["keys", key]) => self.remove_key(key).await,

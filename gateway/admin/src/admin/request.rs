@@ -118,7 +118,7 @@ impl Admin<'_> {
         let task = tokio::spawn(async move {
             let guard = tokio::time::timeout(TASK_WAIT_MAX, gateway.admin_task.lock()).await;
             let _guard = guard.map_err(|_| {
-                rejection(409, "another revert, price move or fill is running: try again")
+                rejection(409, "another revert, reset, price move or fill is running: try again")
             })?;
             task.await
         });
@@ -133,18 +133,20 @@ impl Admin<'_> {
 
     /// Rejects unknown parameters, so that a misspelled filter does not select everything.
     pub(super) fn allow_only(&self, names: &[&str]) -> Result<(), ApiError> {
-        let parts = self.query.split('&').filter(|part| !part.is_empty());
-        let is_known = |part: &&str| {
-            names.iter().any(|name| part.split_once('=').is_some_and(|it| it.0 == *name))
-        };
-        let unknown = parts.into_iter().find(|part| !is_known(part));
-        unknown.map_or(Ok(()), |part| {
+        for part in self.query.split('&').filter(|part| !part.is_empty()) {
             let name = part.split('=').next().unwrap_or(part);
-            Err(rejection(
-                400,
-                format!("parameter {name}: of {}, each with a value", names.join(", ")),
-            ))
-        })
+            if !names.contains(&name) {
+                let text = format!(
+                    "there is no parameter {name}; this route takes {}",
+                    names.join(" and ")
+                );
+                return Err(rejection(400, text));
+            }
+            if !part.contains('=') {
+                return Err(rejection(400, format!("the parameter {name} needs a value")));
+            }
+        }
+        Ok(())
     }
 }
 

@@ -18,7 +18,8 @@ pub(super) fn check(method: &Method, path: &[&str]) -> Result<(), ApiError> {
         (_, ["faults", ..]) | ("GET", ["lanes" | "requests" | "problems" | "reasons"]) => true,
         ("GET" | "POST", ["clock"]) => true,
         ("GET", [name]) => {
-            ["state", "accounts", "instruments", "cluster", "refusals", "latency"].contains(name)
+            ["state", "accounts", "instruments", "cluster", "refusals", "latency", "ranking"]
+                .contains(name)
         }
         (
             "GET",

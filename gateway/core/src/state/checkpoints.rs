@@ -1,15 +1,15 @@
 //! Checkpoints that an operator can revert to, as tests do between cases. A revert consists of ordinary
 //! commands, so the log, its ids and its time move forward, and every view and stream stays correct. Mirrors
-//! keep following their sources.
+//! keep following their sources, and the demo's bots their generated prices.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use accounts::{Account, Accounts, Order};
 use marketdata::Instrument;
 use protocol::command::{
-    LISTED_ORDERS_MAX, ListedOrder, NewOrderList, NewOrderWithDetails, NewOrderWithTerms,
-    OrderRequest, OrderTerms, RestoreOrder, SetIdempotencyWindow, SetInstrumentStatus, Transfer,
-    TransferId, account_permission,
+    AccountName, LISTED_ORDERS_MAX, ListedOrder, NewOrderList, NewOrderWithDetails,
+    NewOrderWithTerms, OrderRequest, OrderTerms, RestoreOrder, SetIdempotencyWindow,
+    SetInstrumentStatus, Transfer, TransferId, account_permission,
 };
 use protocol::futures::{ContractOrderWithOptions, NewContractOrder};
 use protocol::instrument::Symbol;
@@ -19,18 +19,21 @@ use protocol::{
 };
 
 use super::Views;
-use super::futures_checkpoint::{self, FuturesCheckpoint, local_accounts};
+use super::futures_checkpoint::{self, FuturesCheckpoint, demo_bots, local_accounts};
 use super::loans_checkpoint::{LoansCheckpoint, is_buy_in, permit, remove_loans};
+use super::rounds::begin_round;
 
 /// The maximum number of checkpoints.
 pub const CHECKPOINTS_MAX: usize = 64;
+
+/// Free plus locked.
+pub(super) type Balances = BTreeMap<(AccountId, AssetId), Amount>;
 
 /// The balances, debts, open orders, positions and instrument statuses at one time.
 #[derive(Debug, Clone)]
 pub struct Checkpoint {
     pub stamp: Stamp,
-    /// Free plus locked.
-    balances: BTreeMap<(AccountId, AssetId), Amount>,
+    balances: Balances,
     /// Commands that place the open orders again, in the order of their priority.
     orders: Vec<Command>,
     statuses: Vec<(Symbol, InstrumentStatus)>,
@@ -46,7 +49,7 @@ impl Checkpoint {
     pub fn of(views: &Views) -> Checkpoint {
         Checkpoint {
             stamp: views.stamp,
-            balances: balances(views),
+            balances: balances_of(local_accounts(views)),
             orders: open(views),
             statuses: statuses(views),
             halted_phases: halted_phases(views),
@@ -61,9 +64,19 @@ impl Checkpoint {
         self.orders.len() + self.futures.algo_orders.len()
     }
 
+    /// Returns the accounts whose orders a revert cancels first. `NONE` stands for all.
+    pub fn owners_to_cancel(views: &Views) -> Vec<AccountId> {
+        // The quotes of the demo's bots stay, so that no restored order rests at an old price in an empty book.
+        if demo_bots(views).all(|bot| bot.all_open_count() == 0) {
+            return vec![AccountId::NONE];
+        }
+        local_accounts(views).map(|account| account.id).collect()
+    }
+
     /// Returns the commands that remove the positions and the debts of all users.
     pub fn remove_positions(views: &Views) -> Vec<Command> {
-        remove_loans(views).chain(futures_checkpoint::remove_positions(views)).collect()
+        let positions = futures_checkpoint::remove_positions(views, local_accounts(views));
+        remove_loans(views, local_accounts(views)).chain(positions).collect()
     }
 
     /// Returns the commands that restore the checkpoint. All open orders and positions must be gone.
@@ -72,10 +85,10 @@ impl Checkpoint {
         let window_s = Some(views.controls.idempotency_window_s).filter(|window_s| *window_s > 0);
         let mut commands: Vec<Command> = window_s.map(|_| set_window(0)).into_iter().collect();
         // A buy-in or a fee can have made a new debt since the others were removed.
-        commands.extend(remove_loans(views));
+        commands.extend(remove_loans(views, local_accounts(views)));
         commands.extend(self.loans.restore_settings(views));
         commands.extend(openings(views));
-        commands.extend(self.transfers(views));
+        commands.extend(transfers(views, &balances_of(local_accounts(views)), &self.balances));
         commands.extend(self.futures.restore_settings(views));
         let shared = self
             .futures
@@ -96,48 +109,8 @@ impl Checkpoint {
         commands.extend(for_opening);
         commands.extend(self.loans.restore_loans(views));
         commands.extend(window_s.map(set_window));
+        commands.extend(begin_round(views, AccountName::EMPTY));
         commands
-    }
-
-    /// Returns the transfers that restore all balances.
-    fn transfers(&self, views: &Views) -> Vec<Command> {
-        let now = balances(views);
-        let places: BTreeSet<_> = self.balances.keys().chain(now.keys()).copied().collect();
-        let (mut transfers, mut closed) = (Vec::new(), BTreeSet::new());
-        for place in places {
-            let of = |balances: &BTreeMap<_, Amount>| {
-                balances.get(&place).copied().unwrap_or(Amount::ZERO)
-            };
-            let (had, has) = (of(&self.balances).max(Amount::ZERO), of(&now));
-            let account = views.accounts.account(place.0);
-            let asset = views.market.asset(place.1).copied();
-            let Some((account, asset)) = account.zip(asset).filter(|_| had != has) else {
-                continue;
-            };
-            let (direction, amount) = match had > has {
-                true => (TransferDirection::Deposit, Amount(had.0 - has.0)),
-                false => (TransferDirection::Withdrawal, Amount(has.0 - had.0)),
-            };
-            // The id is unique, because the sequence only increases.
-            let id = format!("revert-{}-{}", views.sequence.0, transfers.len());
-            let transfer = TransferId::new(&id).unwrap_or(TransferId::EMPTY);
-            let (envelope, name) = (Envelope::INTERNAL, account.name);
-            transfers.push(
-                Transfer { envelope, transfer, account: name, asset, direction, amount }.into(),
-            );
-            if account.permissions & account_permission::ALL != account_permission::ALL {
-                closed.insert(account.id);
-            }
-        }
-        // Accounts that may not deposit or withdraw get the permission temporarily.
-        let closed = closed.iter().filter_map(|id| views.accounts.account(*id));
-        let (opened, closed): (Vec<_>, Vec<_>) = closed
-            .map(|account| {
-                let opened = permit(account, account.permissions | account_permission::ALL);
-                (opened, permit(account, account.permissions))
-            })
-            .unzip();
-        opened.into_iter().chain(transfers).chain(closed).collect()
     }
 
     /// Returns the commands that close the markets that were closed.
@@ -147,6 +120,44 @@ impl Checkpoint {
         let closed = all.filter(|(_, status)| *status != InstrumentStatus::Trading);
         closed.map(|(symbol, status)| set_status(*symbol, *status))
     }
+}
+
+/// Returns the transfers that turn the current balances into the wanted ones.
+pub(super) fn transfers(views: &Views, now: &Balances, wanted: &Balances) -> Vec<Command> {
+    let places: BTreeSet<_> = wanted.keys().chain(now.keys()).copied().collect();
+    let (mut transfers, mut closed) = (Vec::new(), BTreeSet::new());
+    for place in places {
+        let of =
+            |balances: &BTreeMap<_, Amount>| balances.get(&place).copied().unwrap_or(Amount::ZERO);
+        let (had, has) = (of(wanted).max(Amount::ZERO), of(now));
+        let account = views.accounts.account(place.0);
+        let asset = views.market.asset(place.1).copied();
+        let Some((account, asset)) = account.zip(asset).filter(|_| had != has) else {
+            continue;
+        };
+        let (direction, amount) = match had > has {
+            true => (TransferDirection::Deposit, Amount(had.0 - has.0)),
+            false => (TransferDirection::Withdrawal, Amount(has.0 - had.0)),
+        };
+        // The id is unique, because the sequence only increases.
+        let id = format!("revert-{}-{}", views.sequence.0, transfers.len());
+        let transfer = TransferId::new(&id).unwrap_or(TransferId::EMPTY);
+        let (envelope, name) = (Envelope::INTERNAL, account.name);
+        transfers
+            .push(Transfer { envelope, transfer, account: name, asset, direction, amount }.into());
+        if account.permissions & account_permission::ALL != account_permission::ALL {
+            closed.insert(account.id);
+        }
+    }
+    // Accounts that may not deposit or withdraw get the permission temporarily.
+    let closed = closed.iter().filter_map(|id| views.accounts.account(*id));
+    let (opened, closed): (Vec<_>, Vec<_>) = closed
+        .map(|account| {
+            let opened = permit(account, account.permissions | account_permission::ALL);
+            (opened, permit(account, account.permissions))
+        })
+        .unzip();
+    opened.into_iter().chain(transfers).chain(closed).collect()
 }
 
 /// Returns the commands that open every market, so that orders can be placed.
@@ -189,14 +200,14 @@ fn is_for_opening(command: &Command) -> bool {
     matches!(command.plain(), Some(Command::NewOrderWithTerms(new)) if new.request.time_in_force == TimeInForce::AtOpening)
 }
 
-fn balances(views: &Views) -> BTreeMap<(AccountId, AssetId), Amount> {
+pub(super) fn balances_of<'a>(accounts: impl Iterator<Item = &'a Account>) -> Balances {
     let of_account = |account: &Account| {
         let id = account.id;
         let balances = account.all_balances();
         let all = balances.map(move |(asset, it)| ((id, asset), Amount(it.free.0 + it.locked.0)));
         all.collect::<Vec<_>>()
     };
-    local_accounts(views).flat_map(of_account).collect()
+    accounts.flat_map(of_account).collect()
 }
 
 /// Returns the commands that place all open orders in their current state.

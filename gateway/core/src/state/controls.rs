@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use protocol::calendar::TradingCalendar;
 use protocol::command::RiskLimits;
 use protocol::mirror::MirrorSet;
+use protocol::rounds::is_of_added_account;
 use protocol::rules::RULES_BROKER_MARGIN;
 use protocol::{AccountId, AssetId, Event, InstrumentId, Stamp};
 
@@ -28,6 +29,8 @@ pub struct Controls {
     pub countdowns: BTreeSet<(AccountId, InstrumentId)>,
     /// The accounts that have a pending margin call, each with its currency.
     pub margin_calls: BTreeSet<(AccountId, AssetId)>,
+    /// `outcry account add` has made an account.
+    pub has_added_accounts: bool,
 }
 
 impl Controls {
@@ -40,6 +43,9 @@ impl Controls {
                     true => self.risk.remove(&entry),
                     false => self.risk.insert(entry, set.limits),
                 };
+            }
+            Event::TransferExecuted(executed) => {
+                self.has_added_accounts |= is_of_added_account(&executed.transfer);
             }
             Event::RulesSet(set) => self.rules_version = set.rules,
             Event::IdempotencyWindowSet(set) => self.idempotency_window_s = set.window_s,

@@ -7,6 +7,7 @@ use protocol::futures::*;
 use protocol::{AccountId, Amount, AssetId, Command, Envelope, InstrumentId, Price, Stamp};
 
 use super::Views;
+use super::rounds::DEMO_BOTS;
 
 const ENVELOPE: Envelope = Envelope::INTERNAL;
 
@@ -33,7 +34,9 @@ impl FuturesCheckpoint {
             prices: prices(views).collect(),
             hedged: hedged.collect(),
             settings: changed.map(|(place, now, _)| (place, now)).collect(),
-            positions: all_positions(views).filter(|it| it.1 != Position::default()).collect(),
+            positions: positions_of(views, local_accounts(views))
+                .filter(|(_, position)| *position != Position::default())
+                .collect(),
             algo_orders: BTreeMap::from_iter(algos).into_values().collect(),
         }
     }
@@ -45,7 +48,7 @@ impl FuturesCheckpoint {
         balances: &BTreeMap<(AccountId, AssetId), Amount>,
     ) -> Vec<Command> {
         let mut by_wallet = BTreeMap::<_, Vec<RestorePosition>>::new();
-        for (id @ (account, instrument, _), now) in all_positions(views) {
+        for (id @ (account, instrument, _), now) in positions_of(views, local_accounts(views)) {
             let position = self.positions.get(&id).copied().unwrap_or_default();
             if let Some((_, contract)) =
                 views.market.contract(instrument).filter(|_| position != now)
@@ -113,12 +116,15 @@ impl FuturesCheckpoint {
     }
 }
 
-/// Returns the commands that remove all positions of users.
-pub(super) fn remove_positions(views: &Views) -> Vec<Command> {
+/// Returns the commands that remove the positions of these accounts.
+pub(super) fn remove_positions<'a>(
+    views: &'a Views,
+    accounts: impl Iterator<Item = &'a Account>,
+) -> Vec<Command> {
     let remove = |(id, Position { realised_total, .. })| {
         restore(id, Position { realised_total, ..Position::default() }).into()
     };
-    all_positions(views).filter(|it| !it.1.is_flat()).map(remove).collect()
+    positions_of(views, accounts).filter(|(_, position)| !position.is_flat()).map(remove).collect()
 }
 
 fn restore(id: PositionId, position: Position) -> RestorePosition {
@@ -127,12 +133,18 @@ fn restore(id: PositionId, position: Position) -> RestorePosition {
     RestorePosition { envelope: ENVELOPE, account, instrument, position_side, position, debt }
 }
 
-/// The accounts that a checkpoint restores: all but those of mirrors and of insurance.
+/// The accounts that a checkpoint restores: all but those of mirrors, of insurance, and of the demo's bots. Those bots
+/// quote the generated price, which a revert does not move back.
 pub(super) fn local_accounts(views: &Views) -> impl Iterator<Item = &Account> {
     let mirrors = views.controls.mirrors.values().map(|it| it.account);
-    let house: BTreeSet<_> =
-        mirrors.chain(views.market.contracts().map(|it| it.1.insurance)).collect();
+    let insurance = views.market.contracts().map(|(_, contract)| contract.insurance);
+    let bots = demo_bots(views).map(|account| account.id);
+    let house = BTreeSet::from_iter(mirrors.chain(insurance).chain(bots));
     views.accounts.iter().filter(move |it| !house.contains(&it.id))
+}
+
+pub(super) fn demo_bots(views: &Views) -> impl Iterator<Item = &Account> {
+    DEMO_BOTS.iter().filter_map(|name| views.accounts.by_name(name))
 }
 
 fn has_source(views: &Views, id: InstrumentId) -> bool {
@@ -173,8 +185,11 @@ fn all_settings(
 
 type PositionId = (AccountId, InstrumentId, PositionSide);
 
-fn all_positions(views: &Views) -> impl Iterator<Item = (PositionId, Position)> {
-    local_accounts(views).flat_map(|account| {
+fn positions_of<'a>(
+    views: &'a Views,
+    accounts: impl Iterator<Item = &'a Account>,
+) -> impl Iterator<Item = (PositionId, Position)> {
+    accounts.flat_map(|account| {
         let places = views
             .market
             .contracts()

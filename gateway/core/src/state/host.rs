@@ -129,6 +129,11 @@ pub trait EventStore: Send + Sync {
     /// Errors: an HTTP status and its message.
     fn performance(&self, query: PerformanceQuery) -> Result<String, (u16, String)>;
 
+    /// Returns the ranking of all accounts as JSON. It reads the log for a limited time, and says whether that was enough.
+    ///
+    /// Errors: an HTTP status and its message.
+    fn ranking(&self, query: &RankingQuery) -> Result<String, (u16, String)>;
+
     /// Requests a snapshot. The node takes it between two iterations of its loop.
     fn request_snapshot(&self);
 
@@ -155,6 +160,14 @@ pub struct PerformanceQuery {
     pub known_prices: BTreeMap<String, KnownPrices>,
     /// The length of the longest recorded candle; 0 if there is none.
     pub candle_ns: u64,
+}
+
+/// A request for the ranking of all accounts.
+#[derive(Debug, Clone)]
+pub struct RankingQuery {
+    /// The base and quote asset of each symbol and contract.
+    pub pairs: Vec<(AssetName, AssetName)>,
+    pub has_curves: bool,
 }
 
 /// The times at which commands passed the node's stages.
@@ -290,6 +303,10 @@ impl EventStore for NotStarted {
     }
 
     fn performance(&self, _: PerformanceQuery) -> Result<String, (u16, String)> {
+        Err((503, "the exchange is starting".to_owned()))
+    }
+
+    fn ranking(&self, _: &RankingQuery) -> Result<String, (u16, String)> {
         Err((503, "the exchange is starting".to_owned()))
     }
 

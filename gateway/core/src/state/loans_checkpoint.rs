@@ -33,7 +33,7 @@ impl LoansCheckpoint {
         LoansCheckpoint {
             rates: short_sales.rates,
             terms: stocks.map(|stock| (stock.id, short_sales.terms(stock.id))).collect(),
-            loans: loans(views),
+            loans: loans(views, local_accounts(views)),
             recalls: local_accounts(views).flat_map(|account| recalls(views, account)).collect(),
             margin_checks: margin_checks(views),
         }
@@ -77,9 +77,12 @@ impl LoansCheckpoint {
     }
 }
 
-/// Returns the commands that end all debts, and with them all buy-ins.
-pub(super) fn remove_loans(views: &Views) -> impl Iterator<Item = Command> {
-    loans(views).into_iter().map(|loan| SetLoan { borrowed: Amount::ZERO, ..loan }.into())
+/// Returns the commands that end the debts of these accounts, and with them their buy-ins.
+pub(super) fn remove_loans<'a>(
+    views: &Views,
+    accounts: impl Iterator<Item = &'a Account>,
+) -> impl Iterator<Item = Command> {
+    loans(views, accounts).into_iter().map(|loan| SetLoan { borrowed: Amount::ZERO, ..loan }.into())
 }
 
 /// Whether the exchange has placed this order. A revert restores its demand, and not the order.
@@ -88,9 +91,9 @@ pub(super) fn is_buy_in(views: &Views, order: &Order) -> bool {
     buy_in.is_some_and(|buy_in| buy_in.order == order.id)
 }
 
-fn loans(views: &Views) -> Vec<SetLoan> {
+fn loans<'a>(views: &Views, accounts: impl Iterator<Item = &'a Account>) -> Vec<SetLoan> {
     let mut loans = Vec::new();
-    for account in local_accounts(views) {
+    for account in accounts {
         for (asset, borrowed) in views.accounts.short_sales.debts_of(account.id) {
             let Some(&asset) = views.market.asset(asset) else { continue };
             loans.push(SetLoan { envelope: ENVELOPE, account: account.name, asset, borrowed });

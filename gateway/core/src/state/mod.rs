@@ -37,6 +37,7 @@ mod reads;
 pub mod rejections;
 pub mod request_ids;
 pub mod response_cache;
+pub mod rounds;
 mod shared;
 pub mod signature;
 pub mod stale;

@@ -54,6 +54,11 @@ fn money_orders_and_books_come_back_and_time_goes_on() {
     // With an idempotency window, the ids of closed orders cannot be reused. A revert must reuse them anyway.
     let setting = Setting::quiet(folder.path(), "").set("server.idempotency_window_s", "60");
     let mut fixture = TradingFixture::start(&setting);
+    // The fixture buys with an account of the demo's own bots, which a revert leaves as it is.
+    fixture.server.admin("POST", "accounts", &json!({ "name": "buyer" })).ok();
+    let funds = json!({ "account": "buyer", "asset": "USDT", "amount": "1000000" });
+    fixture.server.admin("POST", "deposits", &funds).ok();
+    fixture.buyer = fixture.server.trader("buyer");
     fixture.trade("100");
     fill_the_book(&mut fixture);
     // Takes the rest of the iceberg's visible part. When the revert places it again, it shows a new part.

@@ -71,6 +71,72 @@
         time: { $ref: "#/components/schemas/Time" }
         orders: { type: integer, description: "Orders, order lists and algo orders that were open" }
         lastRevert: { $ref: "#/components/schemas/Reverted" }
+    Funds:
+      description: Amounts by asset
+      type: object
+      additionalProperties: { $ref: "#/components/schemas/Decimal" }
+    NewRankedAccounts:
+      type: object
+      required: [names]
+      additionalProperties: false
+      properties:
+        names: { type: array, minItems: 1, items: { $ref: "#/components/schemas/AccountName" } }
+        funds: { $ref: "#/components/schemas/Funds" }
+        shortSales: { type: boolean }
+    AddedAccounts:
+      type: object
+      required: [names, funds]
+      properties:
+        names: { type: array, items: { type: string } }
+        funds:
+          type: array
+          items:
+            type: object
+            required: [asset, amount]
+            properties:
+              asset: { type: string }
+              amount: { $ref: "#/components/schemas/Decimal" }
+    NewRound:
+      description: It has either `names` or `all`
+      type: object
+      additionalProperties: false
+      properties:
+        names: { type: array, items: { $ref: "#/components/schemas/AccountName" } }
+        all: { type: boolean }
+        funds: { $ref: "#/components/schemas/Funds" }
+    Ranking:
+      type: object
+      required: [quote, time, isCurrent, accountsMax, accounts]
+      properties:
+        quote: { type: string, description: The asset of all amounts }
+        time: { $ref: "#/components/schemas/Time" }
+        isCurrent: { type: boolean, description: False while a long log is read }
+        accountsMax: { type: integer }
+        accounts: { type: array, items: { $ref: "#/components/schemas/Standing" } }
+    Standing:
+      description: An account in its current round. A ratio of 0.0123 is 1.23 %
+      type: object
+      required: [rank, name, round, from, truncated, isAdded, startingFunds, value, profit, return, maxDrawdown, fills, fees]
+      properties:
+        rank: { type: integer }
+        name: { type: string }
+        round: { type: integer }
+        from: { type: [integer, "null"] }
+        truncated: { type: boolean }
+        isAdded: { type: boolean }
+        startingFunds: { $ref: "#/components/schemas/Funds" }
+        value: { $ref: "#/components/schemas/Decimal" }
+        profit: { $ref: "#/components/schemas/Decimal" }
+        return: { type: [string, "null"] }
+        maxDrawdown: { type: [string, "null"] }
+        fills: { type: integer }
+        fees: { $ref: "#/components/schemas/Decimal" }
+        curve:
+          type: object
+          required: [times, returns]
+          properties:
+            times: { type: array, items: { type: integer } }
+            returns: { type: array, items: { $ref: "#/components/schemas/Decimal" } }
     Reverted:
       type: object
       required: [name, transfers, orders, refused, complete, left]

@@ -304,6 +304,54 @@
         "404": { $ref: "#/components/responses/NotFound" }
         "500": { $ref: "#/components/responses/Broken" }
         "503": { $ref: "#/components/responses/Unavailable" }
+  /admin/v1/ranking:
+    get:
+      operationId: adminRanking
+      tags: [Admin]
+      summary: All accounts by their return in the current round
+      security: [{ Token: [] }]
+      parameters:
+        - { name: curves, in: query, description: Adds the course of each return, schema: { type: boolean } }
+      responses:
+        "200": { description: Success, content: { application/json: { schema: { $ref: "#/components/schemas/Ranking" } } } }
+        "400": { $ref: "#/components/responses/Refused" }
+        "401": { $ref: "#/components/responses/NoToken" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
+        "409": { $ref: "#/components/responses/Conflict" }
+        "500": { $ref: "#/components/responses/Broken" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+  /admin/v1/ranking/accounts:
+    post:
+      operationId: adminAddRankedAccounts
+      tags: [Admin]
+      summary: Makes accounts with starting funds
+      security: [{ Token: [] }]
+      requestBody: { required: true, content: { application/json: { schema: { $ref: "#/components/schemas/NewRankedAccounts" } } } }
+      responses:
+        "200": { description: Success, content: { application/json: { schema: { $ref: "#/components/schemas/AddedAccounts" } } } }
+        "400": { $ref: "#/components/responses/Refused" }
+        "401": { $ref: "#/components/responses/NoToken" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
+        "404": { $ref: "#/components/responses/NotFound" }
+        "409": { $ref: "#/components/responses/Conflict" }
+        "500": { $ref: "#/components/responses/Broken" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+  /admin/v1/ranking/reset:
+    post:
+      operationId: adminResetAccounts
+      tags: [Admin]
+      summary: Begins a new round, and returns the result of the one that has ended
+      security: [{ Token: [] }]
+      requestBody: { required: true, content: { application/json: { schema: { $ref: "#/components/schemas/NewRound" } } } }
+      responses:
+        "200": { description: Success, content: { application/json: { schema: { $ref: "#/components/schemas/Ranking" } } } }
+        "400": { $ref: "#/components/responses/Refused" }
+        "401": { $ref: "#/components/responses/NoToken" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
+        "404": { $ref: "#/components/responses/NotFound" }
+        "409": { $ref: "#/components/responses/Conflict" }
+        "500": { $ref: "#/components/responses/Broken" }
+        "503": { $ref: "#/components/responses/Unavailable" }
   /admin/v1/trace/{id}:
     get:
       operationId: adminTrace

@@ -1,0 +1,85 @@
+//! The commands that end the round of some accounts and begin the next one. Like a revert, they are ordinary commands.
+
+use std::collections::BTreeMap;
+
+use accounts::Account;
+use protocol::command::{AccountName, SetKillSwitch};
+use protocol::rounds::BeginRound;
+use protocol::rules::RULES_ROUNDS;
+use protocol::{AccountId, Amount, AssetId, Command, Envelope};
+
+use super::Views;
+use super::checkpoints::{Balances, balances_of, transfers};
+use super::futures_checkpoint::remove_positions;
+use super::loans_checkpoint::remove_loans;
+
+/// The accounts of the demo's own bots.
+pub const DEMO_BOTS: [&str; 3] = ["demo-maker", "demo-noise", "demo-taker"];
+/// The accounts that the exchange trades with itself.
+pub const UNRANKED_ACCOUNTS: [&str; 5] =
+    [DEMO_BOTS[0], DEMO_BOTS[1], DEMO_BOTS[2], "insurance", "outcry-mirror"];
+
+/// Returns the command that begins a round for this account, or with an empty name for all. It is `None` during an
+/// upgrade, while a node of the cluster does not know rounds.
+pub fn begin_round(views: &Views, account: AccountName) -> Option<Command> {
+    let command = BeginRound { envelope: Envelope::INTERNAL, account };
+    (views.controls.rules_version >= RULES_ROUNDS).then(|| command.into())
+}
+
+/// The reset of some accounts. Its steps must be planned and executed in the order of its methods.
+#[derive(Debug, Default)]
+pub struct Reset {
+    accounts: BTreeMap<AccountId, AccountName>,
+    /// Those whose kill switch is not engaged. The others stay stopped after the reset.
+    trading: Vec<AccountName>,
+    funds: Balances,
+}
+
+impl Reset {
+    /// Adds an account with the funds that it will have.
+    pub fn add(&mut self, views: &Views, account: &Account, funds: &[(AssetId, Amount)]) {
+        if self.accounts.insert(account.id, account.name).is_some() {
+            return;
+        }
+        if !views.controls.stopped.contains(&account.id) {
+            self.trading.push(account.name);
+        }
+        self.funds.extend(funds.iter().map(|&(asset, amount)| ((account.id, asset), amount)));
+    }
+
+    /// Cancels the orders, and rejects those that the bots send during the other steps.
+    pub fn stop_trading(&self) -> Vec<Command> {
+        self.kill_switches(true)
+    }
+
+    pub fn remove_positions(&self, views: &Views) -> Vec<Command> {
+        let loans = remove_loans(views, self.own_accounts(views));
+        loans.chain(remove_positions(views, self.own_accounts(views))).collect()
+    }
+
+    pub fn restore_funds(&self, views: &Views) -> Vec<Command> {
+        // A buy-in or a fee can have made a new debt since the others were removed.
+        let loans = remove_loans(views, self.own_accounts(views));
+        loans.chain(transfers(views, &balances_of(self.own_accounts(views)), &self.funds)).collect()
+    }
+
+    pub fn begin_rounds(&self, views: &Views) -> Vec<Command> {
+        self.accounts.values().filter_map(|name| begin_round(views, *name)).collect()
+    }
+
+    pub fn resume_trading(&self) -> Vec<Command> {
+        self.kill_switches(false)
+    }
+
+    fn kill_switches(&self, engaged: bool) -> Vec<Command> {
+        let envelope = Envelope::INTERNAL;
+        self.trading
+            .iter()
+            .map(|&account| SetKillSwitch { envelope, account, engaged }.into())
+            .collect()
+    }
+
+    fn own_accounts<'a>(&'a self, views: &'a Views) -> impl Iterator<Item = &'a Account> {
+        self.accounts.keys().filter_map(|id| views.accounts.account(*id))
+    }
+}
