@@ -17,6 +17,7 @@ import { siteNotice } from './standby.js';
 import './performance.js';
 import './price-move.js';
 import './price-source.js';
+import { openRanking } from './ranking.js';
 import './recording.js';
 import { openRequests } from './requests.js';
 import './stock-positions.js';
@@ -25,7 +26,7 @@ import { focusTicket, openTicket } from './ticket.js';
 import { openVenues } from './venues.js';
 import { S } from './state.js';
 
-const VIEWS = ['trade', 'market', 'orders', 'faults', 'venues', 'cluster', 'latency', 'requests'];
+const VIEWS = ['trade', 'market', 'orders', 'faults', 'venues', 'cluster', 'latency', 'requests', 'ranking'];
 /** The number of orders in the Trade view. The Orders view shows all that are kept. */
 const TRADE_VIEW_ROWS = 60;
 
@@ -204,7 +205,7 @@ function openLoginDialog() {
 // ---- Keyboard shortcuts, disabled while the user types in a field
 
 const KEYS = [
-  ['1 \u2013 8', 'switch view'],
+  ['1 \u2013 9', 'switch view'],
   ['[  ]', 'previous, next symbol'],
   ['/', 'search for a symbol'],
   ['b  s', 'buy, sell'],
@@ -311,6 +312,7 @@ openFaults();
 openCluster();
 openLatency();
 openRequests();
+openRanking();
 openVenues();
 buildOrders($('mine'), TRADE_VIEW_ROWS);
 buildOrders($('all-orders'), Infinity);

@@ -69,6 +69,10 @@ def test_the_venues_view_shows_a_stale_a_resyncing_and_a_lost_venue(run_in_brows
         assert "everything passed" in run_in_browser("venue-states.js", binary, control, *venue.settings())
 
 
+def test_the_owner_sees_which_account_leads(run_in_browser, binary):
+    assert "everything passed" in run_in_browser("ranking.js", binary)
+
+
 def test_the_owner_sees_requests_and_moves_a_price(run_in_browser, binary):
     assert "everything passed" in run_in_browser("requests.js", binary)
 

@@ -26,7 +26,7 @@ import { checkAllNodes, checkHistory, checkLostQuorum } from './nodes.js';
 import { checkRecording, recordingArguments } from './recording.js';
 
 const WIDTHS = [390, 768, 1180, 1440];
-const VIEWS = ['trade', 'market', 'orders', 'faults', 'venues', 'cluster', 'latency', 'requests'];
+const VIEWS = ['trade', 'market', 'orders', 'faults', 'venues', 'cluster', 'latency', 'requests', 'ranking'];
 /** The largest allowed layout shift, not counting new order rows. */
 const SHIFT_MAX = 0.01;
 const OBSERVE_MS = 4000;

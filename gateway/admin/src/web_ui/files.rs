@@ -69,6 +69,7 @@ const FILES: &[(&str, &str, &[u8])] = files![
     "performance.js" SCRIPT,
     "polling.js" SCRIPT,
     "positions.js" SCRIPT,
+    "ranking.js" SCRIPT,
     "recording.js" SCRIPT,
     "rule-form.js" SCRIPT,
     "symbol-search.js" SCRIPT,
