@@ -36,6 +36,10 @@ pub struct Exec {
     /// Kind of API key that the bot gets
     #[arg(long, value_enum, default_value = "hmac", help_heading = "Account")]
     pub key: KeyKind,
+    /// Run as this account of the running exchange, without the other keys and the admin token
+    #[arg(long = "account", value_name = "NAME", help_heading = "Account")]
+    #[arg(conflicts_with_all = ["AccountFlags", "PriceFlags", "key", "stocks", "symbols", "feed", "image"])]
+    pub account_name: Option<String>,
     /// Trade 100 stocks in place of crypto pairs
     #[arg(long, conflicts_with_all = ["data", "url"], help_heading = "Generated prices")]
     pub stocks: bool,

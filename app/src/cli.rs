@@ -89,6 +89,9 @@ pub enum Command {
     Move(steer::Move),
     /// Add funds to an account of the running exchange
     Deposit(steer::Deposit),
+    /// Add accounts for several bots, rank them, or begin a new round
+    #[command(subcommand)]
+    Account(crate::account::Account),
     /// Open, close or halt the market of the running exchange, or begin an auction
     Phase(steer::Phase),
     /// Show or change the fee and the limit for borrowing a stock

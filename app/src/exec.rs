@@ -15,7 +15,9 @@ use exchange::settings::load;
 use isolation::exec::{Bot, NOT_ISOLATED, Target, Variables};
 use sdk::{Process, this_program};
 
+use crate::account::env_file::AccountVariables;
 use crate::arguments::Exec;
+use crate::contact::{Contact, running_at};
 use crate::discovery::{EXEC_MEMORY_PREFIX, Exchange};
 use crate::which_exchange::{EXEC_VARIABLE, Purpose, Role, choose};
 
@@ -33,13 +35,53 @@ pub fn exec(options: &Exec, out: &mut dyn Write) -> Result<(), (u8, anyhow::Erro
             .map_err(|error| (NOT_ISOLATED, error));
     }
     options.account.check().map_err(|error| (NOT_ISOLATED, error))?;
+    let account = options.account_name.as_deref().map(|name| Account::find(name, options));
+    let account = account.transpose().map_err(|error| (NOT_ISOLATED, error))?;
+    let hidden_variables = account.as_ref().map(|account| account.variables.hidden_variables());
     let bot = Bot {
+        hidden_variables: &hidden_variables.unwrap_or_default(),
         command: &options.command,
         access: &options.access,
         key: options.key,
         blocked_hosts: options.blocked_hosts.as_deref(),
     };
-    Err(isolation::exec::run(&bot, |folder| open_target(options, folder)))
+    Err(isolation::exec::run(&bot, |folder| match &account {
+        Some(account) => account.open_target(options),
+        None => open_target(options, folder),
+    }))
+}
+
+/// The account of `--account`, on a running exchange.
+struct Account {
+    variables: AccountVariables,
+    /// `None` if only the exchange's address is known.
+    exchange: Option<Exchange>,
+    url: String,
+}
+
+impl Account {
+    fn find(name: &str, options: &Exec) -> Result<Account> {
+        let (exchange, url) = match options.url.as_deref().map(|url| url.trim_end_matches('/')) {
+            Some(url) => (running_at(url).map(|(exchange, _)| exchange), url.to_owned()),
+            None => {
+                let contact = Contact::of(&options.settings, Purpose::Change(Role::Primary))?;
+                let url = contact.bases.first().context("the exchange has no address")?.clone();
+                (contact.local.map(|(exchange, _)| exchange), url)
+            }
+        };
+        Ok(Account { variables: AccountVariables::read(name, exchange.as_ref())?, exchange, url })
+    }
+
+    fn open_target(&self, options: &Exec) -> Result<Target> {
+        let mut target = match self.exchange.as_ref().filter(|_| options.url.is_none()) {
+            Some(exchange) => of_data(&exchange.folder, &options.settings)?,
+            None => Target::of_url(&self.url)?,
+        };
+        // The exchange lists the problems of all bots together, so this one gets no list.
+        target.private_token = None;
+        self.variables.apply_to(&mut target.variables);
+        Ok(target)
+    }
 }
 
 fn open_target(options: &Exec, folder: &Path) -> Result<Target> {

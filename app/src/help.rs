@@ -17,7 +17,7 @@ pub(crate) const GROUPS: &[(&str, &[&str])] = &[
     ),
     (
         "Watch and steer a bot's exchange",
-        &["requests", "move", "deposit", "phase", "lending", "recall", "fault"],
+        &["requests", "move", "deposit", "account", "phase", "lending", "recall", "fault"],
     ),
     ("Inspect", &["explain", "state", "report", "replay", "diff", "bundle", "inspect"]),
     (
@@ -69,6 +69,9 @@ const EXAMPLES: &[&str] = &[
     "requests --once --errors",
     "move BTCUSDT -5%",
     "deposit USDT=5000 BTC=0.5",
+    "account add alice bob",
+    "account list",
+    "account reset --all",
     "phase trading",
     "phase halt BTCUSDT",
     "lending STK001 --fee 25% --borrowable 0",

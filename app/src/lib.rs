@@ -1,5 +1,6 @@
 //! The binary `outcry`: it parses the command line, finds the exchange that a command means, and wires the components.
 
+pub mod account;
 pub mod admin;
 pub mod arguments;
 pub mod backtest;

@@ -188,6 +188,7 @@ fn run(command: Command) -> Result<u8> {
         Command::Requests(args) => steer::requests(&args, &signals()?, out)?,
         Command::Move(args) => steer::move_price(&args, out)?,
         Command::Deposit(args) => steer::deposit(&args, out)?,
+        Command::Account(command) => outcry::account::account(&command, out)?,
         Command::Phase(args) => steer::phase(&args, out)?,
         Command::Lending(args) => steer::lending(&args, out)?,
         Command::Recall(args) => steer::recall(&args, out)?,

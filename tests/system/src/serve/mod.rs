@@ -73,6 +73,7 @@ mod report;
 mod request_log;
 mod requests;
 mod responses;
+mod rounds;
 mod sbe_responses;
 mod sessions;
 mod short_sale_apis;

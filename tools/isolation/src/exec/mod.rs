@@ -74,6 +74,8 @@ pub struct Bot<'a> {
     pub command: &'a [OsString],
     pub access: &'a BotAccess,
     pub key: KeyKind,
+    /// The variables of this process that the bot does not inherit.
+    pub hidden_variables: &'a [String],
     /// The file for what the bot cannot reach, if another process reports the bot's problems.
     pub blocked_hosts: Option<&'a Path>,
 }
@@ -171,6 +173,9 @@ fn isolate(bot: &Bot<'_>, open_target: impl FnOnce(&Path) -> Result<Target>) -> 
     let (folder, variables, addresses) =
         serde_json::from_str::<Result<Setup, String>>(&line)?.map_err(|it| anyhow!(it))?;
     let mut command = Command::new(program);
+    for name in bot.hidden_variables {
+        command.env_remove(name);
+    }
     command.args(arguments).envs(variables);
     if let Some(bot_folder) = &bot.access.bot_folder {
         command.current_dir(bot_folder).env("PWD", bot_folder);
