@@ -123,6 +123,8 @@ fn run_in_place(command: Command) -> Result<u8> {
 #[allow(clippy::print_stderr, reason = "the command's output, not a log line")]
 fn run(command: Command) -> Result<u8> {
     platform::check_choice()?;
+    // The first call sets the time that `/metrics` shows.
+    platform::process::started_at_ns();
     let is_server = matches!(
         command,
         Command::Serve { .. }

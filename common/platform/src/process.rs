@@ -4,10 +4,13 @@
 pub mod tcp;
 
 use std::path::PathBuf;
+use std::sync::OnceLock;
 use std::time::Duration;
 use std::{env, fs};
 
-use crate::system::is_portable;
+use rustix::process::{Resource, getrlimit};
+
+use crate::system::{is_portable, now_ns};
 
 /// The path with which this program starts itself. On Linux it works even if the file has been replaced.
 pub fn this_program() -> PathBuf {
@@ -76,11 +79,44 @@ pub fn cpu_times() -> [Duration; 2] {
 
 /// The resident memory of this process. Without `/proc` it is the most that it has had.
 pub fn memory_bytes() -> u64 {
-    let status = fs::read_to_string("/proc/self/status").unwrap_or_default();
-    let resident = status
-        .lines()
-        .find_map(|line| line.strip_prefix("VmRSS:")?.split_whitespace().next()?.parse().ok());
+    let resident = status_field("VmRSS:");
     resident.unwrap_or(usage().ru_maxrss as u64) * if cfg!(target_os = "macos") { 1 } else { 1_024 }
+}
+
+/// The size of this process's address space. `None` without `/proc`.
+pub fn virtual_memory_bytes() -> Option<u64> {
+    Some(status_field("VmSize:")? * 1_024)
+}
+
+/// `None` without `/proc`.
+pub fn thread_count() -> Option<u64> {
+    status_field("Threads:")
+}
+
+fn status_field(name: &str) -> Option<u64> {
+    let status = fs::read_to_string("/proc/self/status").ok()?;
+    status.lines().find_map(|line| line.strip_prefix(name)?.split_whitespace().next()?.parse().ok())
+}
+
+/// The number of open file descriptors. `None` without `/proc`.
+pub fn descriptor_count() -> Option<u64> {
+    const FOLDER: &str = "/proc/self/fd";
+    // From Linux 6.2 on, the folder's size is that number. Listing it is slow with many clients.
+    match fs::metadata(FOLDER).ok()?.len() {
+        0 => Some(fs::read_dir(FOLDER).ok()?.count() as u64),
+        count => Some(count),
+    }
+}
+
+/// The limit of open file descriptors. `None` if there is none.
+pub fn descriptors_max() -> Option<u64> {
+    getrlimit(Resource::Nofile).current
+}
+
+/// The Unix time of the first call, which `main` makes. It stays the same when the clock is set.
+pub fn started_at_ns() -> u64 {
+    static STARTED_AT_NS: OnceLock<u64> = OnceLock::new();
+    *STARTED_AT_NS.get_or_init(now_ns)
 }
 
 #[cfg(test)]

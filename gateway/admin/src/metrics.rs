@@ -195,10 +195,13 @@ pub(crate) fn handle(
 ) -> Response {
     let accepted = headers.get_all(ACCEPT).iter().filter_map(|it| it.to_str().ok());
     let is_open = accepted.into_iter().any(|it| it.contains("application/openmetrics-text"));
-    let mut registry = Registry::with_prefix(PREFIX);
-    registry.register_collector(Box::new(collect(gateway, fix)));
+    let mut registry = Registry::default();
+    // Dashboards expect these under the same names in every program.
+    registry.register_collector(Box::new(process()));
+    let prefixed = registry.sub_registry_with_prefix(PREFIX);
+    prefixed.register_collector(Box::new(collect(gateway, fix)));
     if let Some(latencies) = latencies {
-        registry.register_collector(Box::new(LatencyHistograms(latencies)));
+        prefixed.register_collector(Box::new(LatencyHistograms(latencies)));
     }
     let mut whole = String::new();
     if text::encode(&mut whole, &registry).is_err() {
@@ -269,6 +272,25 @@ fn collect(gateway: &Gateway, fix_counts: Option<&gateway_fix::metrics::Metrics>
     metrics.add("bans", bans);
     market(&mut metrics, &core.views);
     feeds(&mut metrics, &core.views);
+    metrics
+}
+
+fn process() -> MetricSet {
+    let mut metrics = MetricSet::default();
+    metrics.add("process_start_time_seconds", seconds(platform::process::started_at_ns()));
+    let [in_user_space, in_kernel] = platform::process::cpu_times();
+    metrics.add("process_cpu_seconds", (in_user_space + in_kernel).as_secs_f64());
+    metrics.add("process_resident_memory_bytes", platform::process::memory_bytes());
+    for (name, value) in [
+        ("process_virtual_memory_bytes", platform::process::virtual_memory_bytes()),
+        ("process_open_fds", platform::process::descriptor_count()),
+        ("process_max_fds", platform::process::descriptors_max()),
+        ("process_threads", platform::process::thread_count()),
+    ] {
+        if let Some(value) = value {
+            metrics.add(name, value);
+        }
+    }
     metrics
 }
 

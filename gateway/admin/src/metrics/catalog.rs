@@ -10,6 +10,7 @@ const GROUPS: &[(&str, Group)] = &[
     ("Cluster and standby", CLUSTER),
     ("Outputs", OUTPUTS),
     ("Feeds", FEEDS),
+    ("Process", PROCESS),
 ];
 
 const NODE: Group = &[
@@ -108,6 +109,16 @@ const FEEDS: Group = &[
     ("feed_messages_total", "Messages from the venue"),
     ("feed_gaps_total", "Gaps in the venue's messages"),
     ("feed_dropped_total", "Invalid or late messages"),
+];
+
+const PROCESS: Group = &[
+    ("process_start_time_seconds", "Unix time at which the process started"),
+    ("process_cpu_seconds_total", "CPU time in user space and in the kernel"),
+    ("process_resident_memory_bytes", "Resident memory, including mapped parts of the logs"),
+    ("process_virtual_memory_bytes", "Size of the address space; only on Linux"),
+    ("process_open_fds", "Open file descriptors; only on Linux"),
+    ("process_max_fds", "Limit of open file descriptors"),
+    ("process_threads", "Threads; only on Linux"),
 ];
 
 pub(super) struct Description {

@@ -1,6 +1,7 @@
 //! Tests of `GET /metrics`: the output for Prometheus, and its documentation for operators.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::UNIX_EPOCH;
 
 use harness::metrics::server_with_activity;
 use harness::pages::read;
@@ -31,12 +32,15 @@ fn parse_metrics(text: &str) -> Metrics {
 fn documented() -> BTreeSet<String> {
     let page = read("docs/reference/metrics.md");
     let names = page.lines().filter_map(|line| line.strip_prefix("- `")?.split('`').next());
-    names.map(|name| format!("outcry_{name}")).collect()
+    let prefix = |name: &str| if name.starts_with("process_") { "" } else { "outcry_" };
+    names.map(|name| format!("{}{name}", prefix(name))).collect()
 }
 
 #[test]
 fn what_is_counted_is_shown_and_documented() {
     let folder = tempfile::tempdir().unwrap();
+    let now_s = || UNIX_EPOCH.elapsed().unwrap().as_secs();
+    let began_s = now_s();
     let server = server_with_activity(folder.path());
     let mut http = Http::new(&server.http);
     let reply = http.get("/metrics");
@@ -47,6 +51,10 @@ fn what_is_counted_is_shown_and_documented() {
     assert_eq!(value("trades_total{symbol=\"LTCUSDT\"}"), Some("1.0"));
     assert_eq!(value("refusals_total{reason=\"LotSize\"}"), Some("1.0"), "{values:?}");
     assert!(value("commands_total{kind=\"NewOrder\"}").is_some(), "{values:?}");
+    let whole = |name: &str| values[name].split('.').next().unwrap().parse::<u64>().unwrap();
+    assert!((began_s..=now_s()).contains(&whole("process_start_time_seconds")), "{values:?}");
+    assert_ne!(values["process_cpu_seconds_total"], "0.0");
+    assert!(whole("process_resident_memory_bytes") > 1 << 20);
     for (name, kind) in &kinds {
         assert_eq!(name.ends_with("_total"), kind == "counter", "{name}");
     }
@@ -63,6 +71,10 @@ fn what_is_counted_is_shown_and_documented() {
             "outcry_itch_",
             "outcry_report_",
             "outcry_standby_",
+            // These need `/proc`.
+            "process_virtual_memory_",
+            "process_open_fds",
+            "process_threads",
         ];
         elsewhere.iter().any(|it| name.starts_with(it))
     };
@@ -78,7 +90,8 @@ fn alerts_and_the_dashboard_query_only_metrics_that_exist() {
     for file in ["packages/deploy/alerts.yml", "packages/deploy/grafana.json"] {
         let text = read(file);
         let is_part = |it: char| it.is_ascii_lowercase() || it == '_';
-        let words = text.split(|it| !is_part(it)).filter(|word| word.starts_with("outcry_"));
+        let is_metric = |word: &&str| word.starts_with("outcry_") || word.starts_with("process_");
+        let words = text.split(|it| !is_part(it)).filter(is_metric);
         // A query names a histogram by its parts.
         let part = |word: &'_ str| {
             let end =
@@ -87,5 +100,16 @@ fn alerts_and_the_dashboard_query_only_metrics_that_exist() {
         };
         let unknown: Vec<_> = words.map(part).filter(|it| !documented.contains(it)).collect();
         assert!(unknown.is_empty(), "{file}: {unknown:?}");
+    }
+}
+
+#[test]
+fn each_alert_has_a_severity() {
+    let file = crate::description::parsed(&read("packages/deploy/alerts.yml"));
+    let rules = file["groups"][0]["rules"].as_array().unwrap();
+    assert!(rules.len() > 20);
+    for rule in rules {
+        let severity = &rule["labels"]["severity"];
+        assert!(severity == "critical" || severity == "warning", "{rule}");
     }
 }
