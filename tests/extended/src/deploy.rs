@@ -63,6 +63,30 @@ fn alerts_fire_for_dead_nodes_a_bad_disk_and_a_stopped_fan_out() {
 }
 
 #[test]
+fn a_restart_and_a_change_of_leader_each_raise_an_alert() {
+    let node = |started, leads, elections| {
+        [
+            (r#"outcry_up{job="x",instance="a"}"#, "1+0x40"),
+            (r#"process_start_time_seconds{job="x",instance="a"}"#, started),
+            (r#"outcry_cluster_leads{job="x",instance="a"}"#, leads),
+            (r#"outcry_cluster_elections_total{job="x",instance="a"}"#, elections),
+        ]
+    };
+    let (same, changed) = ("1+0x40", "1+0x20 3+0x19");
+    let (follows, reset) = ("0+0x40", "3+0x20 1+0x19");
+    check_with_promtool(&[
+        firing(&node(same, follows, same), &[]),
+        firing(&[(r#"process_start_time_seconds{job="other",instance="c"}"#, changed)], &[]),
+        firing(&node(changed, follows, reset), &["OutcryNodeRestarted"]),
+        firing(&node(same, follows, changed), &["OutcryLeaderChanged"]),
+        firing(
+            &node(changed, "1+0x20 0+0x19", same),
+            &["OutcryLeaderChanged", "OutcryNodeRestarted"],
+        ),
+    ]);
+}
+
+#[test]
 fn the_dashboard_counts_what_all_nodes_execute_once() {
     let dashboard = fs::read(repository_path("packages/deploy/grafana.json")).unwrap();
     let dashboard: Value = serde_json::from_slice(&dashboard).unwrap();
