@@ -111,7 +111,7 @@ impl ClusterClient {
         }
     }
 
-    pub(crate) fn is_ready(&self, number: usize) -> bool {
+    pub fn is_ready(&self, number: usize) -> bool {
         let Ok(node) = self.node(number) else { return false };
         node.with_timeout(REQUEST_TIMEOUT)
             .get("/readyz")
@@ -133,13 +133,7 @@ impl ClusterClient {
         status["term"].as_u64().with_context(|| format!("node {number} reports no term"))
     }
 
-    pub(crate) fn admin(
-        &self,
-        number: usize,
-        method: &str,
-        path: &str,
-        body: &Value,
-    ) -> Result<Value> {
+    pub fn admin(&self, number: usize, method: &str, path: &str, body: &Value) -> Result<Value> {
         let response =
             self.node(number)?.with_timeout(REQUEST_TIMEOUT).admin(method, path, body)?;
         response.success().map_err(|error| anyhow!("{method} /admin/v1/{path}: {error}"))

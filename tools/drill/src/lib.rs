@@ -64,6 +64,7 @@ pub use cluster::{
 pub use cluster_client::{ClusterClient, NodeStatus};
 pub use fault::{Fault, Faults};
 pub use links::{Links, Rule};
+pub use load_balancer::{LoadBalancer, NodeChoice};
 pub use options::{Connect, DrillBot, DrillStandby, Failover, MirrorFlags};
 pub use recovery::RecoveryTargets;
 pub use setup::Venue;

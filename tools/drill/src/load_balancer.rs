@@ -1,9 +1,10 @@
 //! A TCP load balancer in front of all nodes, for clients that know only one address.
 //!
-//! A connection goes to a node that responds, and is closed when that node stops responding. All
-//! traffic is recorded.
+//! A connection goes to a node that is up, and is closed when that node is down. A drill records all traffic.
 
-use std::net::SocketAddr;
+use std::net::{Ipv4Addr, SocketAddr};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
@@ -12,6 +13,7 @@ use parking_lot::Mutex;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::tcp::{ReadHalf, WriteHalf};
 use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::RwLock;
 
 use crate::roles::RoleHistory;
 use crate::tap::{Direction, Recorder, Tap};
@@ -21,8 +23,44 @@ use crate::worker::AsyncWorker;
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 const BUFFER_BYTES: usize = 16 << 10;
 
-pub(super) struct LoadBalancer {
-    pub(super) address: SocketAddr,
+/// Decides where a load balancer sends its clients. Nodes are numbered from 1.
+pub trait NodeChoice: Send + Sync {
+    /// The node for a new connection. With `None`, the connection is closed.
+    fn choose(&self) -> Option<usize>;
+
+    /// The connections to a node are closed when this is false.
+    fn is_up(&self, number: usize) -> bool;
+}
+
+/// All connections go to one node for as long as it responds, and then to the next.
+struct RespondingNode {
+    count: usize,
+    roles: Option<RoleHistory>,
+    current: AtomicUsize,
+}
+
+impl NodeChoice for RespondingNode {
+    fn choose(&self) -> Option<usize> {
+        let current = self.current.load(Ordering::Relaxed);
+        let number = (current..=self.count).chain(1..current).find(|number| self.is_up(*number))?;
+        self.current.store(number, Ordering::Relaxed);
+        Some(number)
+    }
+
+    fn is_up(&self, number: usize) -> bool {
+        self.roles.as_ref().is_none_or(|roles| roles.is_up(number))
+    }
+}
+
+struct Upstream {
+    address: SocketAddr,
+    /// Each connection holds it for reading.
+    connections: RwLock<()>,
+}
+
+pub struct LoadBalancer {
+    pub address: SocketAddr,
+    upstreams: Vec<Arc<Upstream>>,
     _thread: AsyncWorker,
 }
 
@@ -34,38 +72,77 @@ impl LoadBalancer {
         roles: Option<RoleHistory>,
         recorder: Recorder,
     ) -> Result<LoadBalancer> {
-        let listener = std::net::TcpListener::bind("127.0.0.1:0").context("no port is free")?;
+        let choice = RespondingNode { count: nodes.len(), roles, current: AtomicUsize::new(1) };
+        let any_port = SocketAddr::from((Ipv4Addr::LOCALHOST, 0));
+        LoadBalancer::start(any_port, nodes, Arc::new(choice), Some(recorder))
+    }
+
+    /// A load balancer that records nothing, and so serves any protocol.
+    pub fn listen(
+        address: SocketAddr,
+        nodes: Vec<SocketAddr>,
+        choice: Arc<dyn NodeChoice>,
+    ) -> Result<LoadBalancer> {
+        LoadBalancer::start(address, nodes, choice, None)
+    }
+
+    fn start(
+        address: SocketAddr,
+        nodes: Vec<SocketAddr>,
+        choice: Arc<dyn NodeChoice>,
+        recorder: Option<Recorder>,
+    ) -> Result<LoadBalancer> {
+        let listener = std::net::TcpListener::bind(address)
+            .with_context(|| format!("the load balancer cannot listen on {address}"))?;
         listener.set_nonblocking(true)?;
         let address = listener.local_addr()?;
-        let task = serve(listener, nodes, roles, recorder);
-        Ok(LoadBalancer { address, _thread: AsyncWorker::spawn("load balancer", [task])? })
+        let upstream = |address| Arc::new(Upstream { address, connections: RwLock::new(()) });
+        let upstreams = Vec::from_iter(nodes.into_iter().map(upstream));
+        let task = serve(listener, upstreams.clone(), choice, recorder);
+        Ok(LoadBalancer {
+            address,
+            upstreams,
+            _thread: AsyncWorker::spawn("load balancer", [task])?,
+        })
+    }
+
+    /// Waits until it has no connection to this node, which must not be up.
+    pub fn wait_until_closed(&self, number: usize) {
+        drop(self.upstreams[number - 1].connections.blocking_write());
     }
 }
 
-/// All connections go to one node for as long as it is up, and then to the next.
 async fn serve(
     listener: std::net::TcpListener,
-    nodes: Vec<SocketAddr>,
-    roles: Option<RoleHistory>,
-    recorder: Recorder,
+    upstreams: Vec<Arc<Upstream>>,
+    choice: Arc<dyn NodeChoice>,
+    recorder: Option<Recorder>,
 ) {
     let Ok(listener) = TcpListener::from_std(listener) else { return };
-    let is_up = move |node: usize| roles.as_ref().is_none_or(|it| it.is_up(node + 1));
-    let mut at = 0;
     while let Ok((near, _)) = listener.accept().await {
-        let order = (0..nodes.len()).map(|step| (at + step) % nodes.len());
-        let Some(node) = order.into_iter().find(|node| is_up(*node)) else {
-            recorder.tap().refuse();
+        let tap = recorder.as_ref().map(Recorder::tap);
+        let Some(number) = choice.choose() else {
+            tap.into_iter().for_each(Tap::refuse);
             continue;
         };
-        at = node;
-        let is_up = is_up.clone();
-        tokio::spawn(relay(near, nodes[node], move || is_up(node), recorder.tap()));
+        let upstream = Arc::clone(&upstreams[number - 1]);
+        let choice = Arc::clone(&choice);
+        tokio::spawn(async move {
+            let _connection = upstream.connections.read().await;
+            relay(near, upstream.address, move || choice.is_up(number), tap).await;
+        });
     }
 }
 
-async fn relay(mut near: TcpStream, address: SocketAddr, is_up: impl Fn() -> bool, tap: Tap) {
-    let Ok(mut far) = TcpStream::connect(address).await else { return tap.refuse() };
+async fn relay(
+    mut near: TcpStream,
+    address: SocketAddr,
+    is_up: impl Fn() -> bool,
+    tap: Option<Tap>,
+) {
+    let Ok(mut far) = TcpStream::connect(address).await else {
+        return tap.into_iter().for_each(Tap::refuse);
+    };
     let _ = (near.set_nodelay(true), far.set_nodelay(true));
     let node_down = async {
         while is_up() {
@@ -73,15 +150,17 @@ async fn relay(mut near: TcpStream, address: SocketAddr, is_up: impl Fn() -> boo
         }
     };
     let ((from_bot, to_bot), (from_node, to_node)) = (near.split(), far.split());
-    let tap = Mutex::new(tap);
+    let tap = tap.map(Mutex::new);
     // A bot that has given up must be noticed before a late response counts as delivered.
     let by = tokio::select! {
         biased;
-        by = copy(from_bot, to_node, Direction::FromBot, &tap) => by,
-        by = copy(from_node, to_bot, Direction::ToBot, &tap) => by,
+        by = copy(from_bot, to_node, Direction::FromBot, tap.as_ref()) => by,
+        by = copy(from_node, to_bot, Direction::ToBot, tap.as_ref()) => by,
         () = node_down => Closer::Exchange,
     };
-    tap.into_inner().close(by);
+    if let Some(tap) = tap {
+        tap.into_inner().close(by);
+    }
 }
 
 /// Copies one direction until either side closes, and returns that side.
@@ -89,7 +168,7 @@ async fn copy(
     mut from: ReadHalf<'_>,
     mut to: WriteHalf<'_>,
     direction: Direction,
-    tap: &Mutex<Tap>,
+    tap: Option<&Mutex<Tap>>,
 ) -> Closer {
     let (sender, receiver) = match direction {
         Direction::FromBot => (Closer::Client, Closer::Exchange),
@@ -98,7 +177,9 @@ async fn copy(
     let mut buffer = vec![0; BUFFER_BYTES];
     loop {
         let Ok(length @ 1..) = from.read(&mut buffer).await else { return sender };
-        tap.lock().read(direction, &buffer[..length]);
+        if let Some(tap) = tap {
+            tap.lock().read(direction, &buffer[..length]);
+        }
         if to.write_all(&buffer[..length]).await.is_err() {
             return receiver;
         }
