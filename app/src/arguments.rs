@@ -148,6 +148,19 @@ pub struct Cluster {
     pub prices: PriceFlags,
     #[command(flatten)]
     pub mirrors: drill::MirrorFlags,
+    /// Used by the Python and npm packages: open a load balancer on this address, and let standard input control the
+    /// nodes
+    #[arg(long, hide = true, value_name = "ADDR")]
+    pub fixture: Option<std::net::SocketAddr>,
+    /// Write this file when the load balancer is ready: {"http":"http://…"}
+    #[arg(long, hide = true, requires = "fixture", value_name = "FILE")]
+    pub ready_file: Option<PathBuf>,
+    /// The symbols, fees and rate limits that `outcry fixture-options` has written
+    #[arg(long, hide = true, requires = "fixture", value_name = "FILE")]
+    pub config: Option<PathBuf>,
+    /// Run without the demo's bots and generated prices
+    #[arg(long, hide = true, requires = "fixture")]
+    pub no_bots: bool,
     #[command(subcommand)]
     pub command: Option<ClusterCommand>,
 }

@@ -9,6 +9,8 @@ use protocol::Price;
 use sdk::Rest;
 use serde_json::Value;
 
+/// The interval at which the bots get the generated prices.
+pub(super) const UPDATE_INTERVAL: Duration = Duration::from_millis(250);
 /// A node that hangs must not delay the check of the others for long.
 const TIMEOUT: Duration = Duration::from_millis(500);
 

@@ -6,15 +6,16 @@ mod drill_site;
 mod fair_prices;
 mod feed_ports;
 mod fix_ports;
+mod fixture;
 mod mirrors;
 pub(crate) mod node;
 pub(crate) mod nodes;
 mod settings;
 mod standby_ports;
-mod user_settings;
+pub(crate) mod user_settings;
 pub(crate) mod venue;
 
-use std::fs::DirBuilder;
+use std::fs::{self, DirBuilder};
 use std::net::SocketAddr;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::Path;
@@ -38,6 +39,7 @@ use exchange::start::stop_request::may_go_on_starting;
 use markets::demo::{DemoMarket, parse_pairs};
 use markets::demo_stocks::DemoStocks;
 use sdk::{ReservedPort, Rest, Signal};
+use toml::Table;
 use tracing::{info, warn};
 
 use crate::arguments;
@@ -53,8 +55,6 @@ use venue::Venue;
 const FIRST_PORT: &str = "8081";
 /// The interval between checks of signals and nodes.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
-/// The interval at which the bots get the generated prices.
-const PRICES_INTERVAL: Duration = Duration::from_millis(250);
 /// How long a dead node stays down, so that the user sees the others continue without it.
 const RESTART_DELAY: Duration = Duration::from_secs(3);
 
@@ -66,8 +66,9 @@ pub fn demo(args: &arguments::Cluster, signals: &Signals) -> Result<()> {
     for book in &args.feed {
         live_feed::generated::expand_source(book)?;
     }
-    // The nodes inherit the environment variables, which can switch TLS, FIX and ITCH off.
-    let mut inherited = exchange::settings::load(&Settings::default())?;
+    // The nodes inherit the environment variables and `--set`, which can switch TLS, FIX and ITCH off.
+    let settings = Settings { set: args.mirrors.set.clone(), ..Settings::default() };
+    let mut inherited = exchange::settings::load(&settings)?;
     apply_demo_defaults(&mut inherited);
     let has_tls = inherited.local.tls.mode != tls::Mode::Off;
     let mirror_flags = mirrors::or_last(&args.mirrors, &args.data.join("node-1"));
@@ -80,13 +81,18 @@ pub fn demo(args: &arguments::Cluster, signals: &Signals) -> Result<()> {
     let market = DemoMarket {
         stocks: stocks.map(|stocks| stocks.around_the_clock(0)),
         named: if args.stocks { Vec::new() } else { parse_pairs(&args.symbols)? },
-        has_default_symbols: mirrored.is_empty(),
+        has_default_symbols: mirrored.is_empty() && !args.no_bots,
         prices: PriceFlags { intraday, ..args.prices },
         seed: args.seed.unwrap_or(DEFAULT_SEED),
-        moves: true,
+        moves: !args.no_bots,
     };
     let (mut nodes, page_token) =
         prepare(args, client_ports(args)?, (&market, &mirrored), &inherited.local)?;
+    if args.fixture.is_some() {
+        for node in &mut nodes.all {
+            node.settings = fixture::node_settings(args);
+        }
+    }
     let mut arguments = mirrors::arguments(&mirror_flags);
     arguments.extend(args.feed.iter().map(|book| format!("--feed={book}")));
     let keys_file = std::path::absolute(args.data.join(exchange::addresses::DEMO_ENV))?;
@@ -101,9 +107,16 @@ pub fn demo(args: &arguments::Cluster, signals: &Signals) -> Result<()> {
     let (mut config, keys) = (nodes.venue.config()?, nodes.venue.keys()?);
     let mut monitor = ClusterMonitor::new(&nodes, leader, args.leave_dead);
     monitor.update_prices(&nodes);
-    let prices = monitor.prices.for_bots();
-    let mut bots =
-        Bots::start(&config, contacts.ws(), &keys, market.seed, prices, bots::unwatched())?;
+    let start_bots = || {
+        // They have no generated prices and no funds for a test's own symbols.
+        let mut traded = config.clone();
+        if args.fixture.is_some() {
+            traded.venue.instruments.retain(|instrument| instrument.prices.generated().is_some());
+        }
+        let prices = monitor.prices.for_bots();
+        Bots::start(&traded, contacts.ws(), &keys, market.seed, prices, bots::unwatched())
+    };
+    let mut bots = (!args.no_bots).then(start_bots).transpose()?;
     let addresses: Vec<String> = nodes.all.iter().map(|it| it.port.address.to_string()).collect();
     let mirrored_symbols =
         Vec::from_iter(mirrored.iter().map(|mirror| mirror.definition.symbol.to_string()));
@@ -123,12 +136,16 @@ pub fn demo(args: &arguments::Cluster, signals: &Signals) -> Result<()> {
         nodes.feed.iter().flat_map(|it| exchange::itch_addresses::variables(&it.addresses)),
     );
     let env = demo::write_env(&args.data, &addresses, &keys, example, token, &more)?;
-    if let Some(first) = nodes.all.first() {
-        banner!("{}", web_ui::link(first.port.address, &page_token));
-    }
-    announce(&nodes, leader, &mirrored_symbols, &env, began.elapsed());
-    let watched = monitor.run(&mut nodes, &mut bots, signals);
-    bots.stop()?;
+    let watched = if let Some(address) = args.fixture {
+        fixture::run(args, address, &mut nodes, &monitor.prices, signals)
+    } else {
+        if let Some(first) = nodes.all.first() {
+            banner!("{}", web_ui::link(first.port.address, &page_token));
+        }
+        announce(&nodes, leader, &mirrored_symbols, &env, began.elapsed());
+        monitor.run(&mut nodes, bots.as_mut(), signals)
+    };
+    bots.map_or(Ok(()), Bots::stop)?;
     nodes.stop()?;
     watched?;
     info!("stopped");
@@ -198,6 +215,10 @@ fn prepare(
     }
     venue.add_market(market, !folder.join("node-1").exists())?;
     venue.make_room_for(mirrored);
+    if args.fixture.is_some() {
+        let text = args.config.as_ref().map(fs::read_to_string).transpose()?;
+        venue.override_with(&text.unwrap_or_default().parse::<Table>()?)?;
+    }
     let page_token = venue.generate_page_token()?;
     let has_tls = local.tls.mode != tls::Mode::Off;
     let has_fix = local.demo_extras.fix;
@@ -210,7 +231,7 @@ fn prepare(
     let dialed = |_, to: usize| addresses.get(to - 1).cloned().unwrap_or_default();
     let mut settings = NodeSettings::default();
     settings.set("limits", "retention_bytes_max", i64::from(demo::RETENTION_BYTES));
-    settings.set("cluster", "kills", true);
+    settings.set("cluster", "kills", args.fixture.is_none());
     settings.set("faults", "enabled", true);
     settings.set("server", "request_log", true);
     settings.set("tls", "mode", if has_tls { "both" } else { "off" });
@@ -275,12 +296,19 @@ impl ClusterMonitor {
         }
     }
 
-    fn run(mut self, nodes: &mut Nodes, bots: &mut Bots, signals: &Signals) -> Result<()> {
+    fn run(
+        mut self,
+        nodes: &mut Nodes,
+        mut bots: Option<&mut Bots>,
+        signals: &Signals,
+    ) -> Result<()> {
         while !signals.stop.load(Ordering::Acquire) {
             self.check_processes(nodes)?;
             let statuses = self.statuses();
             self.kill_doomed(&statuses, nodes)?;
-            self.check_clients(&statuses, bots);
+            if let Some(bots) = &mut bots {
+                self.check_clients(&statuses, bots);
+            }
             self.check_leader(statuses);
             self.update_prices(nodes);
             thread::sleep(POLL_INTERVAL);
@@ -293,7 +321,7 @@ impl ClusterMonitor {
         if let Some(leader) = leader.filter(|_| Instant::now() >= self.prices_due) {
             let has_responded = self.prices.update(&leader.http(), nodes.venue.admin_token());
             self.status_requests += u64::from(has_responded);
-            self.prices_due = Instant::now() + PRICES_INTERVAL;
+            self.prices_due = Instant::now() + fair_prices::UPDATE_INTERVAL;
         }
     }
 

@@ -93,6 +93,8 @@ impl Nodes {
     pub(crate) fn stop(&mut self) -> Result<()> {
         for node in self.all.iter_mut().filter(|node| node.id().is_some()) {
             node.signal(Signal::TERM)?;
+            // It may be frozen.
+            node.signal(Signal::CONT)?;
         }
         self.all.iter_mut().for_each(Node::reap);
         Ok(())

@@ -1,6 +1,6 @@
-//! The `--set` of a drill.
+//! The `--set` of a drill, and the settings of a test's cluster.
 
-use anyhow::{Result, ensure};
+use anyhow::{Result, bail};
 use cli_support::text::command_line;
 use config::SETTINGS;
 use exchange::arguments::Settings;
@@ -20,12 +20,16 @@ const SET_BY_DRILL: [&str; 9] = [
 
 /// Fails if a node would reject one of them, or if the drill needs its own value.
 pub(super) fn check(assignments: &[String]) -> Result<()> {
-    for assignment in assignments {
-        let (key, _) = split(assignment);
-        ensure!(!SET_BY_DRILL.contains(&key), "the drill sets {key} itself: leave out that --set");
+    if let Some(key) = reserved_key(assignments) {
+        bail!("the drill sets {key} itself: leave out that --set");
     }
     exchange::settings::load(&Settings { config: None, data: None, set: assignments.to_vec() })?;
     Ok(())
+}
+
+/// The first of these keys whose value must differ between the nodes, or be known to the process that starts them.
+pub(crate) fn reserved_key(assignments: &[String]) -> Option<&str> {
+    assignments.iter().map(|assignment| split(assignment).0).find(|key| SET_BY_DRILL.contains(key))
 }
 
 /// An assignment as a report may show it.

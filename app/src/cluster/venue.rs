@@ -139,6 +139,26 @@ impl Venue {
         }
     }
 
+    /// Applies a test's own tables. Its symbols replace those of the same name, and the rate limits are its own or else
+    /// the defaults, as with `serve --demo --config`.
+    pub(crate) fn override_with(&mut self, test: &Table) -> Result<()> {
+        self.0.remove("rate_limit");
+        for (key, value) in test {
+            match (self.0.get_mut(key), value) {
+                (None, _) => _ = self.0.insert(key.clone(), value.clone()),
+                (Some(Value::Table(fields)), Value::Table(own)) => fields.extend(own.clone()),
+                (Some(Value::Array(tables)), Value::Array(own)) => {
+                    tables.retain(|table| {
+                        own.iter().all(|new| new.get("symbol") != table.get("symbol"))
+                    });
+                    tables.extend_from_slice(own);
+                }
+                _ => anyhow::bail!("a test's configuration cannot set `{key}`"),
+            }
+        }
+        Ok(())
+    }
+
     /// Adds a pair with USDT that has the price and the filters of BTCUSDT.
     pub(crate) fn add_symbol_like_btc(&mut self, base: &str) -> Result<()> {
         let instruments = self.0.get_mut("instrument").and_then(Value::as_array_mut);

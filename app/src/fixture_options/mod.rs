@@ -14,6 +14,8 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use tables::{Amounts, Tables, stock_name};
 
+use crate::cluster::user_settings::reserved_key;
+
 /// The venues of a test stand still, and a silent one is stale after a second.
 const STEERED_VENUES: [&str; 2] = ["feed.generated=still", "feed.delay_max_ms=500"];
 
@@ -23,6 +25,8 @@ const STEERED_VENUES: [&str; 2] = ["feed.generated=still", "feed.delay_max_ms=50
 struct TestOptions {
     language: Language,
     bots: bool,
+    #[serde(default)]
+    cluster: Option<ClusterOptions>,
     stocks: bool,
     short_sales: bool,
     /// In the test's order, which decides their ids.
@@ -41,6 +45,14 @@ struct TestOptions {
     playback: BTreeMap<String, String>,
 }
 
+/// The options that the packages otherwise handle themselves.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct ClusterOptions {
+    tls: bool,
+    itch: bool,
+}
+
 /// Reads the options as JSON. A mistake of the test is the field `error` of the output.
 pub fn write(input: impl Read, out: &mut dyn Write) -> Result<()> {
     let options = serde_json::from_reader::<_, TestOptions>(input).map_err(anyhow::Error::from);
@@ -56,6 +68,9 @@ impl TestOptions {
             "only stocks can be sold short: also pass {}",
             self.language.either("stocks=True", "stocks: true")
         );
+        if let Some(cluster) = &self.cluster {
+            self.check_cluster(cluster)?;
+        }
         let mut arguments = self.recording_arguments()?;
         let configuration = self.configuration()?;
         ensure!(
@@ -80,9 +95,28 @@ impl TestOptions {
         arguments.extend(
             switches.iter().filter(|(_, is_on)| *is_on).map(|(flag, _)| (*flag).to_owned()),
         );
-        Ok(
-            json!({ "arguments": arguments, "configuration": configuration, "steersVenues": steers_venues }),
-        )
+        Ok(json!({
+            "arguments": arguments,
+            "configuration": configuration,
+            "steersVenues": steers_venues,
+            "isCluster": self.cluster.is_some(),
+        }))
+    }
+
+    fn check_cluster(&self, cluster: &ClusterOptions) -> Result<()> {
+        for (name, is_given) in [
+            ("market", self.market.is_some()),
+            ("feed", !self.feed.is_empty()),
+            ("config", self.config.is_some()),
+            ("tls", cluster.tls),
+            ("itch", cluster.itch),
+        ] {
+            ensure!(!is_given, "`{name}` needs a single node: leave out `{name}` or `cluster`");
+        }
+        if let Some(key) = reserved_key(&self.settings) {
+            bail!("a test's cluster sets {key} itself: leave it out of `settings`");
+        }
+        Ok(())
     }
 
     fn plays_generated_prices(&self) -> bool {

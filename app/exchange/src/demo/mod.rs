@@ -31,7 +31,7 @@ pub const RETENTION_BYTES: u32 = 2 << 30;
 /// The default of `log.async_interval_ms`. Each sync writes whole pages again, which at the usual interval is ten times
 /// what an idle demo adds to its log.
 const ASYNC_INTERVAL: std::time::Duration = std::time::Duration::from_secs(10);
-const TOKEN_FILE_NAME: &str = "admin.token";
+pub const TOKEN_FILE_NAME: &str = "admin.token";
 
 /// The demo's accounts with keys, and whether each is exempt from rate limits.
 pub const USERS: [(&str, bool); 5] = [
