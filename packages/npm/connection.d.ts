@@ -36,3 +36,8 @@ export declare function ignore(kind: {
 }): (/** @type {unknown} */ error: unknown) => undefined;
 /** @param {Record<string, string | number>} parameters */
 export declare function query(parameters: Record<string, string | number>): string;
+/**
+ * Parses JSON. An integer that a number would round, such as a large order id, becomes a bigint.
+ * @param {string} content
+ */
+export declare function parse(content: string): any;

@@ -90,7 +90,7 @@ export function query(parameters) {
  * Parses JSON. An integer that a number would round, such as a large order id, becomes a bigint.
  * @param {string} content
  */
-function parse(content) {
+export function parse(content) {
   const isLarge = (/** @type {string} */ it) => /^\d+$/.test(it) && !Number.isSafeInteger(Number(it));
   /** @type {(key: string, value: unknown, context?: { source?: string }) => unknown} */
   const revive = (_, value, { source = '' } = {}) => (isLarge(source) ? BigInt(source) : value);

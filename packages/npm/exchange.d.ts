@@ -245,6 +245,18 @@ export declare class Exchange extends Trader {
         crash?: boolean;
         downtime?: number;
     }): Promise<void>;
+    /** Kills, freezes and restarts nodes. It needs the option `cluster`. */
+    get cluster(): import("./cluster.js").Cluster;
+    /**
+     * This test's URLs at each node of the cluster, by the node's number.
+     * @returns {Record<number, { http: string, ws: string }>}
+     */
+    get nodes(): Record<number, {
+        http: string;
+        ws: string;
+    }>;
+    /** @param {string} event */
+    _beforeFailover(event: string): Promise<void>;
     _beforeRestart(): Promise<void>;
     /**
      * An order's history, and why it was not filled.

@@ -5,6 +5,7 @@ import { inspect } from 'node:util';
 
 import { decimal, positive, short, text } from './amounts.js';
 import { Bot } from './bots.js';
+import { NO_CLUSTER } from './cluster.js';
 import { Refused, ignore } from './connection.js';
 import { Fault, ruleOf } from './faults.js';
 import { Isolation, WAY_OUT } from './isolation.js';
@@ -77,7 +78,13 @@ export class Exchange extends Trader {
     const { fixOrderEntry } = this._lane ?? this.server._extras;
     const fix = this._fixSender !== '' && { FIX_OE: fixOrderEntry, FIX_SENDER_A: this._fixSender };
     const own = { BASE_HTTP: this.http, BASE_WS: this.ws, KEY_A: this.key, SECRET_A: this.secret };
-    return { ...own, ...token, ...fix, ...extras };
+    /** @type {Partial<Record<`BASE_${'HTTP' | 'WS'}_${number}`, string>>} */
+    const ofNodes = {};
+    for (const [index, node] of (this._lane?.nodes ?? []).entries()) {
+      ofNodes[`BASE_HTTP_${index + 1}`] = node.http;
+      ofNodes[`BASE_WS_${index + 1}`] = node.ws;
+    }
+    return { ...own, ...token, ...fix, ...extras, ...ofNodes };
   }
 
   /**
@@ -565,11 +572,38 @@ export class Exchange extends Trader {
     return this.server.restart(options);
   }
 
+  /** Kills, freezes and restarts nodes. It needs the option `cluster`. */
+  get cluster() {
+    return this.server.cluster;
+  }
+
+  /**
+   * This test's URLs at each node of the cluster, by the node's number.
+   * @returns {Record<number, { http: string, ws: string }>}
+   */
+  get nodes() {
+    if (!this._lane?.nodes.length) throw new Error(NO_CLUSTER);
+    return Object.fromEntries(this._lane.nodes.map((node, index) => [index + 1, node]));
+  }
+
+  /** @param {string} event */
+  async _beforeFailover(event) {
+    for (const fault of this._faults) await fault._endWithNode();
+    await this.#keepReport(event);
+  }
+
+  /**
+   * A process keeps requests and rejections only until it stops.
+   * @param {string} event
+   */
+  async #keepReport(event) {
+    this._beforeRestarts.push(...(await report.ofExchange(this, { withOrders: false })), event);
+  }
+
   async _beforeRestart() {
     for (const fault of this._faults) await fault._end();
     await this._lane?.requests();
-    // The exchange keeps requests and rejections only until it stops.
-    this._beforeRestarts.push(...(await report.ofExchange(this, { withOrders: false })), 'the exchange was restarted');
+    await this.#keepReport('the exchange was restarted');
   }
 
   // The end of a test
@@ -635,6 +669,7 @@ export class Exchange extends Trader {
     this.#isClosed = true;
     await runAll([
       () => this._stopBots(),
+      () => this.server._restoreNodes(),
       () => this._removeFaults(),
       ...this.#clients.map((client) => () => client.close()),
       () => this.#keepActivity(),

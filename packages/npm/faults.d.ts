@@ -79,5 +79,10 @@ export declare class Fault {
     /** Removes the rule. Throws what `onHit` threw, or an error if a required rule never hit. */
     remove(): Promise<void>;
     _end(): Promise<void>;
+    /**
+     * Keeps the hits of a rule whose node is about to fail. `onHit` may be the caller.
+     * Removing the rule could release a response that it holds back.
+     */
+    _endWithNode(): Promise<void>;
     _describe(): Promise<string>;
 }

@@ -177,15 +177,32 @@ export class Fault {
     this._isEnding = true;
     await this.#watcher;
     const hits = await this.hits();
+    if (this.#finalHits) return;
     // 404 means that it was deleted through the admin API or the web UI.
     this.#state = (await this.#exchange._admin('DELETE', this.#path).catch(ignore({ status: 404 }))) ?? this.#state;
     this.#finalHits = hits;
   }
 
-  async _describe() {
+  /**
+   * Keeps the hits of a rule whose node is about to fail. `onHit` may be the caller.
+   * Removing the rule could release a response that it holds back.
+   */
+  async _endWithNode() {
+    if (this.#finalHits) return;
+    const hits = await this.hits();
+    await this.#readState();
+    this.#finalHits = hits;
+  }
+
+  async #readState() {
     /** @type {Record<string, any>[]} */
-    const rules = this.#finalHits ? [] : await this.#exchange._admin('GET', 'faults');
-    const { summary, matched, hit } = rules.find((it) => it.name === this.name) ?? this.#state;
+    const rules = await this.#exchange._admin('GET', 'faults');
+    this.#state = rules.find((rule) => rule.name === this.name) ?? this.#state;
+  }
+
+  async _describe() {
+    if (!this.#finalHits) await this.#readState();
+    const { summary, matched, hit } = this.#state;
     return `rule ${this.name} (${summary}; ${matched} matched, ${hit} hit)`;
   }
 
@@ -197,7 +214,13 @@ export class Fault {
   async #hitsAfter(number, seconds) {
     if (this.#finalHits) return this.#finalHits.filter((it) => it.number > number);
     const path = `${this.#path}/hits?after=${number}&wait=${seconds}`;
-    return (await this.#exchange._admin('GET', path).catch(ignore({ status: 404 }))) ?? (this.#finalHits ??= []);
+    try {
+      return await this.#exchange._admin('GET', path);
+    } catch (error) {
+      // With final hits, its node has failed during the request.
+      this.#finalHits ??= ignore({ status: 404 })(error) ?? [];
+      return this.#hitsAfter(number, 0);
+    }
   }
 
   /** @param {(hit: Hit) => unknown} onHit */

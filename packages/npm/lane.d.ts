@@ -14,6 +14,11 @@ export declare class Lane {
     http: string;
     ws: string;
     fixOrderEntry: string;
+    /** @type {{ http: string, ws: string }[]} the URLs of each node of a cluster */
+    nodes: {
+        http: string;
+        ws: string;
+    }[];
     isOpen: boolean;
     /**
      * @param {Running} server

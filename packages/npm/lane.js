@@ -32,6 +32,8 @@ export class Lane {
   http = '';
   ws = '';
   fixOrderEntry = '';
+  /** @type {{ http: string, ws: string }[]} the URLs of each node of a cluster */
+  nodes = [];
   isOpen = false;
 
   /**
@@ -64,14 +66,15 @@ export class Lane {
     const port = this.http ? Number(new URL(this.http).port) : 0;
     const lane = { name: this.#name, record: true, port };
     const orderEntryPort = Number(this.fixOrderEntry.split(':').at(-1));
-    const opened = await this.#server._admin('POST', 'lanes', { ...lane, orderEntryPort }).catch((error) => {
+    const opened = await this.#server._laneAdmin('POST', 'lanes', { ...lane, orderEntryPort }).catch((error) => {
       if (!(error instanceof Refused)) throw error;
       // Another program may have taken the FIX port. That must not fail a test that does not use FIX.
-      return this.#server._admin('POST', 'lanes', lane);
+      return this.#server._laneAdmin('POST', 'lanes', lane);
     });
     this.fixOrderEntry = opened.fix?.orderEntry ?? '';
     this.http = opened.http;
     this.ws = opened.ws;
+    this.nodes = opened.nodes ?? [];
     this.#methods = opened.methods;
     this.isOpen = true;
     this.#lastEntry = 0;
@@ -81,7 +84,7 @@ export class Lane {
   async requests() {
     const path = `lanes/${encodeURIComponent(this.#name)}/record`;
     while (this.isOpen) {
-      const { entries } = await this.#server._admin('GET', `${path}?after=${this.#lastEntry}`);
+      const { entries } = await this.#server._laneAdmin('GET', `${path}?after=${this.#lastEntry}`);
       if (entries.length === 0) break;
       for (const entry of entries) this.#read(entry);
       this.#requests = this.#requests.slice(-REQUESTS_KEPT);
@@ -120,6 +123,6 @@ export class Lane {
   async close() {
     await this.requests();
     this.isOpen = false;
-    await this.#server._admin('DELETE', `lanes/${encodeURIComponent(this.#name)}`);
+    await this.#server._laneAdmin('DELETE', `lanes/${encodeURIComponent(this.#name)}`);
   }
 }

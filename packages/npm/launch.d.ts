@@ -3,6 +3,7 @@ export type Launch = {
     arguments: string[];
     configuration: string;
     steersVenues: boolean;
+    isCluster: boolean;
 };
 export type Amount = import('./amounts.js').Amount;
 export type RecordingOptions = {
@@ -32,7 +33,10 @@ export type RecordingOptions = {
     datedBy?: 'first' | 'last';
     adjust?: boolean;
 };
-/** @typedef {{ program: string, arguments: string[], configuration: string, steersVenues: boolean }} Launch */
+/**
+ * @typedef {{ program: string, arguments: string[], configuration: string, steersVenues: boolean,
+ *   isCluster: boolean }} Launch
+ */
 /** @typedef {import('./amounts.js').Amount} Amount */
 /**
  * All but `market` are the flags of `outcry serve` with the same names.

@@ -8,7 +8,10 @@ import { promisify } from 'node:util';
 import { text } from './amounts.js';
 import { durationMs, timeMs } from './clock.js';
 
-/** @typedef {{ program: string, arguments: string[], configuration: string, steersVenues: boolean }} Launch */
+/**
+ * @typedef {{ program: string, arguments: string[], configuration: string, steersVenues: boolean,
+ *   isCluster: boolean }} Launch
+ */
 /** @typedef {import('./amounts.js').Amount} Amount */
 
 /**
@@ -80,6 +83,7 @@ function inputOf(options) {
   return {
     language: 'node',
     bots: Boolean(options.bots),
+    cluster: options.cluster ? { tls: Boolean(options.tls), itch: Boolean(options.itch) } : undefined,
     stocks: Boolean(options.stocks),
     shortSales: Boolean(options.shortSales),
     symbols: Object.entries(symbols).map(([name, terms]) => [name, texts(`symbol ${name}`, terms)]),

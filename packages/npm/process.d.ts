@@ -21,6 +21,11 @@ export declare class Process {
         http: string;
         token: string;
     }>;
+    /**
+     * Sends a request to the process of a cluster, and returns its result.
+     * @type {import('./cluster.js').Send}
+     */
+    send(method: string, path: string, body: object | undefined): Promise<any>;
     stop(kill?: boolean): Promise<void>;
     /** Stops the process, and deletes the folder unless it is kept. */
     remove(): Promise<void>;

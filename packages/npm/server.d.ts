@@ -1,4 +1,5 @@
 import { Account } from './account.js';
+import { Cluster } from './cluster.js';
 import { Exchange } from './exchange.js';
 import { Extras } from './extras.js';
 import { Process } from './process.js';
@@ -76,6 +77,10 @@ export type ExchangeOptions = {
      * send the ITCH feed
      */
     itch?: boolean;
+    /**
+     * run three nodes behind a load balancer
+     */
+    cluster?: boolean;
 };
 export type ServerOptions = ExchangeOptions & import('./launch.js').RecordingOptions;
 /** A client for an exchange that is already running. It needs the admin API token. */
@@ -89,6 +94,8 @@ export declare class Running {
     /** @type {Funds | undefined} */
     _funds: Funds | undefined;
     _extras: Extras;
+    /** @type {Cluster | undefined} */
+    _cluster: Cluster | undefined;
     /**
      * `lanes`: give each test a port of its own. That port is on the exchange's loopback interface, so leave this off
      * for a container or another machine. `shortSales`: accounts may sell stocks short, and start with cash alone.
@@ -129,6 +136,15 @@ export declare class Running {
     admin(method: string, path: string, body?: object): Promise<any>;
     /** @type {Running['admin']} */
     _admin(method: string, path: string, body: object | undefined): Promise<any>;
+    /**
+     * A request about a lane. In a test's cluster, no single node can respond to it.
+     * @type {Running['admin']}
+     */
+    _laneAdmin(method: string, path: string, body: object | undefined): Promise<any>;
+    /** Kills, freezes and restarts nodes. It needs a `Server` with `cluster: true`. */
+    get cluster(): Cluster;
+    /** The last test of a market leaves all nodes running, for its own cleanup and for the next test. */
+    _restoreNodes(): Promise<void>;
     _token(): string;
     /**
      * Empty unless the exchange plays a recording.
@@ -218,6 +234,11 @@ export declare class Server extends Running {
      * @param {boolean} [shortSales]
      */
     constructor(http: string, token: string, process: Process, shortSales?: boolean);
+    /**
+     * @override
+     * @type {Running['admin']}
+     */
+    _laneAdmin(method: string, path: string, body: object | undefined): Promise<any>;
     /**
      * @param {ServerOptions} [options]
      * @returns {Promise<Server>}

@@ -5,6 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import { Account, FUNDS } from './account.js';
+import { Cluster, NO_CLUSTER } from './cluster.js';
 import { ignore, send, sendWithoutTimeout } from './connection.js';
 import { Exchange } from './exchange.js';
 import { Extras } from './extras.js';
@@ -36,10 +37,12 @@ import { Process } from './process.js';
  * @property {string | string[]} [feed] as `outcry serve --feed`; generated venues stand still until they are moved
  * @property {boolean} [tls] also serve `https` and `wss`
  * @property {boolean} [itch] send the ITCH feed
+ * @property {boolean} [cluster] run three nodes behind a load balancer
  */
 /** @typedef {ExchangeOptions & import('./launch.js').RecordingOptions} ServerOptions */
 
 const OPTIONS = ['bots', 'settings', 'program', 'symbols', 'fees', 'rateLimits', 'config', 'shared', 'funds'];
+const FEATURE_OPTIONS = ['tls', 'itch', 'feed', 'cluster'];
 const STOCK_OPTIONS = ['stocks', 'shortSales'];
 const RECORDING_OPTIONS = ['market', 'symbol', 'futures', 'adjust', ...FLAGS];
 const COUNTERPARTY_BALANCE = 10_000_000_000;
@@ -69,6 +72,8 @@ export class Running {
   /** @type {Funds | undefined} */
   _funds;
   _extras = new Extras();
+  /** @type {Cluster | undefined} */
+  _cluster;
   #token;
 
   /**
@@ -141,6 +146,25 @@ export class Running {
     // The response to a move of the clock comes when the move has ended, which can take any time.
     if (method === 'POST' && path === 'clock') return sendWithoutTimeout(method, this.http + route, headers, json);
     return this.call(method, route, headers, json);
+  }
+
+  /**
+   * A request about a lane. In a test's cluster, no single node can respond to it.
+   * @type {Running['admin']}
+   */
+  _laneAdmin(method, path, body) {
+    return this._admin(method, path, body);
+  }
+
+  /** Kills, freezes and restarts nodes. It needs a `Server` with `cluster: true`. */
+  get cluster() {
+    if (!this._cluster) throw new Error(NO_CLUSTER);
+    return this._cluster;
+  }
+
+  /** The last test of a market leaves all nodes running, for its own cleanup and for the next test. */
+  async _restoreNodes() {
+    if (this._exchanges.size === 1) await this._cluster?._restore();
   }
 
   _token() {
@@ -389,6 +413,21 @@ export class Server extends Running {
     super(http, token, { lanes: true, shortSales });
     this.#process = process;
     this._extras = process.extras;
+    if (!process.launch.isCluster) return;
+    this._cluster = new Cluster(
+      (method, path, body) => this.#process.send(method, path, body),
+      async (event) => {
+        for (const exchange of this._exchanges) await exchange._beforeFailover(event);
+      },
+    );
+  }
+
+  /**
+   * @override
+   * @type {Running['admin']}
+   */
+  _laneAdmin(method, path, body) {
+    return this._cluster ? this.#process.send(method, path, body) : this._admin(method, path, body);
   }
 
   /**
@@ -396,7 +435,7 @@ export class Server extends Running {
    * @returns {Promise<Server>}
    */
   static async start(options = {}) {
-    checkNames('Server.start()', options, [...OPTIONS, ...STOCK_OPTIONS, 'tls', 'itch', 'feed', ...RECORDING_OPTIONS]);
+    checkNames('Server.start()', options, [...OPTIONS, ...STOCK_OPTIONS, ...FEATURE_OPTIONS, ...RECORDING_OPTIONS]);
     const process = new Process(await launchOf(options.program ?? binary(), options), new Extras(options));
     try {
       const { http, token } = await process.start(0);
@@ -460,6 +499,7 @@ export class Server extends Running {
     if (this.#isRecorded) {
       throw new Error("a recorded market cannot be restarted: inject fault('*', { cut: 'reset' }) instead");
     }
+    if (this._cluster) throw new Error('a cluster restarts one node at a time: call cluster.restart(node)');
     for (const exchange of this._exchanges) await exchange._beforeRestart();
     await this.#process.stop(crash);
     await sleep(downtime);

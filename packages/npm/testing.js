@@ -19,6 +19,7 @@
 export { Account, FUNDS } from './account.js';
 export { connect } from './backtest.js';
 export { Clock } from './clock.js';
+export { Cluster } from './cluster.js';
 export { Refused } from './connection.js';
 export { Exchange } from './exchange.js';
 export { Fault } from './faults.js';

@@ -40,7 +40,7 @@ def exchange(exchange_server: Running, request: pytest.FixtureRequest) -> Iterat
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    options = "funds, symbols, fees, rate_limits, bots, stocks, short_sales, tls, itch, settings, feed, market, ..."
+    options = "funds, symbols, fees, rate_limits, bots, stocks, short_sales, tls, itch, cluster, feed, market, ..."
     config.addinivalue_line("markers", f"outcry({options}): options of the fixture `exchange`")
 
 

@@ -14,6 +14,7 @@ from outcry.testing.account import FUNDS, Account
 from outcry.testing.amounts import Number
 from outcry.testing.backtest import connect
 from outcry.testing.clock import Clock
+from outcry.testing.cluster import Cluster
 from outcry.testing.connection import Refused
 from outcry.testing.exchange import Exchange, Running
 from outcry.testing.faults import Fault
@@ -22,6 +23,6 @@ from outcry.testing.server import Server
 from outcry.testing.trader import Trader
 
 __all__ = [
-    "FUNDS", "SETTINGS", "Account", "Clock", "Exchange", "Fault", "Number", "Refused", "Running", "Server", "Trader",
-    "connect",
+    "FUNDS", "SETTINGS", "Account", "Clock", "Cluster", "Exchange", "Fault", "Number", "Refused", "Running", "Server",
+    "Trader", "connect",
 ]

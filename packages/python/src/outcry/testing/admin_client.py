@@ -103,6 +103,10 @@ class AdminClient:
         connection = self._clock_connection if (method, path) == ("POST", "clock") else self._connection
         return connection.call(method, f"/admin/v1/{path}", headers, None if body is None else json.dumps(body))
 
+    def _lane_admin(self, method: str, path: str, body: Mapping[str, Any] | None = None) -> Any:
+        """A request about a lane. In a test's cluster, no single node can respond to it."""
+        return self._admin(method, path, body)
+
     def _disconnect(self) -> None:
         self._connection.close()
         self._clock_connection.close()

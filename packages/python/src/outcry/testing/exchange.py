@@ -25,10 +25,11 @@ from outcry.testing.account import FUNDS, Account
 from outcry.testing.admin_client import AdminClient
 from outcry.testing.amounts import Number, positive, text
 from outcry.testing.bots import Bot
+from outcry.testing.cluster import Cluster
 from outcry.testing.connection import Connection, Refused, escaped
 from outcry.testing.faults import Fault, Hit, report_lines, rule_of
 from outcry.testing.isolation import WAY_OUT, Isolation
-from outcry.testing.lane import Lane
+from outcry.testing.lane import Lane, NodeUrls
 from outcry.testing.market import Market
 from outcry.testing.names import FILTER_FIELDS, VOLATILITY_AUCTION_SECONDS, api_symbol, check_names
 from outcry.testing.report import Reporter
@@ -37,6 +38,7 @@ from outcry.testing.trader import Trader
 T = TypeVar("T")
 Levels = Sequence[tuple[Number, Number]]
 
+NO_CLUSTER = "the test has no cluster of its own: pass cluster=True to `Server` or to the marker `outcry`"
 COUNTERPARTY_BALANCE = 10_000_000_000
 STOCK_CASH = 1_000_000
 STOCK_SHARES = {"STK001": 1000, "STK002": 1000, "STK003": 1000}
@@ -96,6 +98,8 @@ class Exchange(Trader):
         """Environment variables for a bot that runs as a separate process, named as in `demo.env`."""
         variables = {"BASE_HTTP": self.http, "BASE_WS": self.ws, "KEY_A": self.key, "SECRET_A": self.secret}
         variables.update(self.server._extras.environment(self.http, self.ws))
+        for number, node in self._lane.nodes.items() if self._lane else []:
+            variables.update({f"BASE_HTTP_{number}": node.http, f"BASE_WS_{number}": node.ws})
         fix_order_entry = (self._lane or self.server._extras).fix_order_entry
         if fix_order_entry and self._fix_sender:
             variables.update(FIX_OE=fix_order_entry, FIX_SENDER_A=self._fix_sender)
@@ -411,12 +415,34 @@ class Exchange(Trader):
         """Restarts the exchange: see `Server.restart`."""
         self.server.restart(crash=crash, downtime=downtime)
 
+    @property
+    def cluster(self) -> Cluster:
+        """Kills, freezes and restarts nodes. It needs the option `cluster`."""
+        return self.server.cluster
+
+    @property
+    def nodes(self) -> dict[int, NodeUrls]:
+        """This test's URLs at each node of the cluster, by the node's number."""
+        if self._lane is None or not self._lane.nodes:
+            raise RuntimeError(NO_CLUSTER)
+        return dict(self._lane.nodes)
+
+    def _before_failover(self, event: str) -> None:
+        for fault in self._faults:
+            fault._end_with_node()
+        self._reporter.keep_before_restart(event)
+
+    def _replace_connection(self) -> None:
+        if self._lane:
+            self._lane.connection.close()
+            self._lane.connection = Connection(self.http)
+
     def _before_restart(self) -> None:
         for fault in self._faults:
             fault._end()
         if self._lane:
             self._lane.requests()
-        self._reporter.keep_before_restart()
+        self._reporter.keep_before_restart("the exchange was restarted")
 
     def _after_restart(self) -> None:
         if self._lane:
@@ -481,6 +507,7 @@ class Exchange(Trader):
                 steps.callback(self._lane.close)
                 steps.callback(self._reporter.keep_before_close)
             steps.callback(self._remove_faults)
+            steps.callback(self.server._restore_nodes)
             steps.callback(self._stop_bots)
 
     def __enter__(self) -> Exchange:
@@ -503,6 +530,8 @@ class Running(AdminClient):
     `lanes`: give each test a port of its own. That port is on the exchange's loopback interface, so leave this off
     for a container or another machine. `short_sales`: accounts may sell stocks short, and start with cash alone.
     """
+
+    _cluster: Cluster | None = None
 
     def __init__(self, http: str, token: str, *, lanes: bool = False, short_sales: bool = False) -> None:
         super().__init__(http, token)
@@ -590,6 +619,18 @@ class Running(AdminClient):
 
     def restart(self, *, crash: bool = False, downtime: float = 0) -> None:
         raise RuntimeError("this exchange was started elsewhere: only a `Server` can be restarted")
+
+    @property
+    def cluster(self) -> Cluster:
+        """Kills, freezes and restarts nodes. It needs a `Server` with `cluster=True`."""
+        if self._cluster is None:
+            raise RuntimeError(NO_CLUSTER)
+        return self._cluster
+
+    def _restore_nodes(self) -> None:
+        """The last test of a market leaves all nodes running, for its own cleanup and for the next test."""
+        if self._cluster and len(self._exchanges) == 1:
+            self._cluster._restore()
 
     def keep_data(self) -> Path | None:
         """Keeps the data folder after the test and returns it; None for an exchange that was started elsewhere."""

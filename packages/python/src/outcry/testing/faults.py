@@ -122,6 +122,8 @@ class Fault:
         if self._watcher:
             self._watcher.join()
         hits = self.hits()
+        if self._final_hits is not None:
+            return
         try:
             self._state = self._account._admin("DELETE", self._path)
         except Refused as refused:
@@ -130,24 +132,40 @@ class Fault:
                 raise
         self._final_hits = hits
 
+    def _end_with_node(self) -> None:
+        """Keeps the hits of a rule whose node is about to fail. `on_hit` may be the caller.
+
+        Removing the rule could release a response that it holds back.
+        """
+        if self._final_hits is None:
+            hits = self.hits()
+            self._read_state()
+            self._final_hits = hits
+
     def _dismiss(self) -> None:
         """Prevents a second failure in a test that has already failed."""
         self._is_required = False
 
     def _describe(self) -> str:
         if self._final_hits is None:
-            rules = self._account._admin("GET", "faults")
-            self._state = next((it for it in rules if it["name"] == self.name), self._state)
+            self._read_state()
         state = self._state
         return f"rule {self.name} ({state['summary']}; {state['matched']} matched, {state['hit']} hit)"
+
+    def _read_state(self) -> None:
+        rules = self._account._admin("GET", "faults")
+        self._state = next((rule for rule in rules if rule["name"] == self.name), self._state)
 
     def _hits_after(self, number: int, seconds: float) -> list[Hit]:
         if self._final_hits is not None:
             return [it for it in self._final_hits if it["number"] > number]
         try:
             hits: list[Hit] = self._account._admin("GET", f"{self._path}/hits?after={number}&wait={seconds}")
-        except Refused as refused:
-            if refused.status != 404:
+        except READ_ERRORS as error:
+            # Its node has failed during the request.
+            if self._final_hits is not None:
+                return self._hits_after(number, 0)
+            if not isinstance(error, Refused) or error.status != 404:
                 raise
             self._final_hits = hits = []
         return hits

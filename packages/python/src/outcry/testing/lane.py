@@ -4,13 +4,20 @@ from __future__ import annotations
 
 from collections import deque
 from difflib import get_close_matches
-from typing import Any
+from typing import Any, NamedTuple
 from urllib.parse import urlsplit
 
 from outcry.testing.admin_client import AdminClient
 from outcry.testing.connection import Connection, Refused, escaped
 
 REQUESTS_KEPT = 100_000
+
+
+class NodeUrls(NamedTuple):
+    """The URLs of one node of a cluster."""
+
+    http: str
+    ws: str
 
 
 class Lane:
@@ -34,10 +41,11 @@ class Lane:
 
     def _open(self, ports: dict[str, int]) -> None:
         lane = {"name": self._name, "record": True, **ports}
-        opened = self._server._admin("POST", "lanes", lane)
+        opened = self._server._lane_admin("POST", "lanes", lane)
         self.fix_order_entry: str | None = opened.get("fix", {}).get("orderEntry")
         self.http: str = opened["http"]
         self.ws: str = opened["ws"]
+        self.nodes = {number: NodeUrls(**urls) for number, urls in enumerate(opened.get("nodes", []), 1)}
         self._methods: list[str] = opened["methods"]
         self.connection: Connection = Connection(self.http)
         self.is_open = True
@@ -47,7 +55,10 @@ class Lane:
     def requests(self) -> list[dict[str, Any]]:
         """All requests, each with its response once that was sent."""
         path = f"lanes/{escaped(self._name)}/record"
-        while self.is_open and (entries := self._server._admin("GET", f"{path}?after={self._last_entry}")["entries"]):
+        while self.is_open:
+            entries = self._server._lane_admin("GET", f"{path}?after={self._last_entry}")["entries"]
+            if not entries:
+                break
             for entry in entries:
                 self._read(entry)
             self._last_entry = entries[-1]["number"]
@@ -74,4 +85,4 @@ class Lane:
         self.requests()
         self.is_open = False
         self.connection.close()
-        self._server._admin("DELETE", f"lanes/{escaped(self._name)}")
+        self._server._lane_admin("DELETE", f"lanes/{escaped(self._name)}")

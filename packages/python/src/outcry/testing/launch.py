@@ -27,6 +27,7 @@ class Launch:
     arguments: list[str]
     configuration: str
     steers_venues: bool
+    is_cluster: bool
 
 
 def launch_of(program: str, options: Mapping[str, Any]) -> Launch:
@@ -38,7 +39,7 @@ def launch_of(program: str, options: Mapping[str, Any]) -> Launch:
     output = json.loads(done.stdout)
     if "error" in output:
         raise ValueError(output["error"])
-    return Launch(program, output["arguments"], output["configuration"], output["steersVenues"])
+    return Launch(program, output["arguments"], output["configuration"], output["steersVenues"], output["isCluster"])
 
 
 def texts(amounts: Mapping[str, Number]) -> dict[str, str]:

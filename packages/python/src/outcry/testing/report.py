@@ -41,9 +41,9 @@ class Reporter:
         """Whether the bot that was started last has exited with an error."""
         return bool(self._bots) and (self._bots[-1].process.poll() or 0) > 0
 
-    def keep_before_restart(self) -> None:
+    def keep_before_restart(self, event: str) -> None:
         """The exchange keeps requests and rejections only until it stops."""
-        self._before_restarts += [*self._read(with_orders=False), "the exchange was restarted"]
+        self._before_restarts += [*self._read(with_orders=False), event]
 
     def keep_before_close(self) -> None:
         """The exchange deletes the record of the requests together with the lane."""

@@ -6,12 +6,14 @@ import os
 import time
 from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
+from typing import Any
 from urllib.parse import urlsplit
 
 from outcry import binary
 from outcry.testing import launch
 from outcry.testing.amounts import Number
 from outcry.testing.clock import Duration, Speed, Time
+from outcry.testing.cluster import Cluster
 from outcry.testing.exchange import Running
 from outcry.testing.extras import Extras
 from outcry.testing.process import Process
@@ -30,6 +32,7 @@ class Server(Running):
     `tls`: also serve `https` and `wss`. `itch`: send the ITCH feed. `stocks`: list stocks in place of crypto pairs.
     `symbols` then takes stocks too, as in `{"ACME": {"price": 150}}`. `short_sales`: accounts may sell stocks short,
     and start with cash alone. `feed`: as `outcry serve --feed`; generated venues stand still until the test moves them.
+    `cluster`: run three nodes behind a load balancer.
 
     `market`: a recording to play, or `"generated"`. Its clock waits for `exchange.clock`, unless `speed` is given. The
     options after it are the flags of `outcry serve` with the same names.
@@ -50,6 +53,7 @@ class Server(Running):
         shared: bool = False,
         tls: bool = False,
         itch: bool = False,
+        cluster: bool = False,
         funds: Mapping[str, Number] | None = None,
         feed: str | Sequence[str] | None = None,
         market: launch.Paths | None = None,
@@ -79,6 +83,7 @@ class Server(Running):
         own_limits = launch.texts(rate_limits) if isinstance(rate_limits, Mapping) else {}
         options = {
             "bots": bool(bots),
+            "cluster": {"tls": bool(tls), "itch": bool(itch)} if cluster else None,
             "stocks": bool(stocks),
             "shortSales": bool(short_sales),
             "symbols": [(name, launch.texts(terms)) for name, terms in (symbols or {}).items()],
@@ -99,6 +104,8 @@ class Server(Running):
         self._extras = Extras(tls=tls, itch=itch)
         self._is_shared, self._is_used, self._users = shared, False, 0
         self._process = Process(self._launch, self._extras)
+        if cluster:
+            self._cluster = Cluster(self._send_to_cluster, self._before_failover, self._replace_connections)
         try:
             super().__init__(*self._process.start(0), lanes=True, short_sales=short_sales)
             self._funds = self._recording_funds() if funds is None and self._is_recorded else funds
@@ -137,6 +144,8 @@ class Server(Running):
         """
         if self._is_recorded:
             raise RuntimeError('a recorded market cannot be restarted: inject fault("*", cut="reset") instead')
+        if self._cluster:
+            raise RuntimeError("a cluster restarts one node at a time: call cluster.restart(node)")
         for exchange in self._exchanges:
             exchange._before_restart()
         self._process.stop(kill=crash)
@@ -144,6 +153,23 @@ class Server(Running):
         self._start_again()
         for exchange in self._exchanges:
             exchange._after_restart()
+
+    def _send_to_cluster(self, method: str, path: str, body: Mapping[str, Any] | None) -> Any:
+        return self._process.send(method, path, body)
+
+    def _lane_admin(self, method: str, path: str, body: Mapping[str, Any] | None = None) -> Any:
+        return self._send_to_cluster(method, path, body) if self._cluster else self._admin(method, path, body)
+
+    def _before_failover(self, event: str) -> None:
+        for exchange in self._exchanges:
+            exchange._before_failover(event)
+
+    def _replace_connections(self) -> None:
+        """Those of every thread may lead to a node that has failed."""
+        self._disconnect()
+        self._connect(self.http, self._token)
+        for exchange in self._exchanges:
+            exchange._replace_connection()
 
     def _start_again(self) -> None:
         self._disconnect()
