@@ -7,14 +7,16 @@ use std::{env, fs};
 
 const SECTIONS: [&str; 5] = ["start", "guides", "concepts", "operate", "reference"];
 /// The files that pages tell a reader to copy, by their paths in the repository.
-const EXAMPLES: [&str; 7] = [
+const EXAMPLES: [&str; 9] = [
     "clients/examples/market_maker.py",
     "clients/examples/nautilus_futures.py",
     "clients/examples/nautilus_spot.py",
     "clients/examples/obi.html",
     "clients/examples/study.py",
+    "packages/deploy/alerts.yml",
     "packages/deploy/drill-cluster.toml",
     "packages/deploy/nginx.conf",
+    "packages/deploy/node.toml",
 ];
 
 #[allow(clippy::print_stdout, reason = "cargo reads it")]

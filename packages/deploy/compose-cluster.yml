@@ -1,5 +1,5 @@
 # A three-node cluster on the host network, for trying out replication. In production each node has its own
-# machine: docs/operate/cluster.md. Run these commands in `packages/deploy`; the first three are needed only once:
+# machine: docs/operate/cluster-setup.md. Run these commands in `packages/deploy`; the first three are needed only once:
 #
 #   head -c 32 /dev/urandom > secret.key
 #   sudo chown 65532 secret.key && sudo chmod 400 secret.key

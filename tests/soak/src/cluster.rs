@@ -180,7 +180,7 @@ impl Cluster {
         })
     }
 
-    /// Follows docs/operate/cluster.md, "On three machines".
+    /// Follows docs/operate/cluster-setup.md.
     fn begin(&mut self) -> Result<()> {
         let first = self.node(1);
         fs::create_dir(&first.runtime)?;

@@ -136,7 +136,8 @@ pub(crate) fn command_line(line: &str) -> Option<Vec<String>> {
     let line = line.split(" #").next().unwrap_or(&line).trim_end_matches(" &");
     // The output of `outcry` also begins with its name, followed by a version or a sentence.
     let is_called = is_command && !line.contains(": ");
-    is_called.then(|| words(line))
+    let is_argument = |word: &String| word != ">" && word != "|";
+    is_called.then(|| words(line).into_iter().take_while(is_argument).collect())
 }
 
 /// Splits a line into words as a shell does, respecting quotes.

@@ -524,7 +524,7 @@ impl GatewayThread {
 
 /// The next step for an exchange without symbols or keys. A node of a cluster rejects `--demo`.
 fn advice_to_trade(start: &Startup<'_>) -> String {
-    const EXAMPLE: &str = "`outcry docs operate/cluster` has an example";
+    const EXAMPLE: &str = "`outcry docs operate/cluster-setup` has an example";
     const TABLES: &str = "[[instrument]] and [[account]] with a key";
     match (&start.args.settings.config, start.config.local.cluster.node) {
         (None, 0) => "start with --demo, or with --config FILE".to_owned(),

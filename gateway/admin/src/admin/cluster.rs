@@ -24,7 +24,7 @@ pub(super) struct OneNode {
 }
 
 const NO_CLUSTER: &str = "this node is not in a cluster: `outcry top` shows its state. `outcry cluster --demo --listen 0` \
-                          starts a cluster, and `outcry docs operate/cluster` explains one of your own";
+                          starts a cluster, and `outcry docs operate/cluster-setup` explains one of your own";
 
 pub(super) fn state_of(host: &Host) -> Result<ClusterState, ApiError> {
     host.cluster_state().ok_or_else(|| rejection(404, NO_CLUSTER))

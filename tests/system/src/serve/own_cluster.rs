@@ -1,6 +1,7 @@
 //! `outcry drill failover --cluster` on nodes that the drill has not started.
 
 use std::fs;
+use std::process::Command;
 
 use harness::cluster::three;
 use harness::drills::run_drill;
@@ -37,4 +38,37 @@ fn the_manuals_copy_loses_nothing_and_a_command_without_effect_fails() {
     let ended = drill("kill").output().unwrap();
     let text = String::from_utf8([ended.stdout, ended.stderr].concat()).unwrap();
     assert!(!ended.status.success() && text.contains("it had no effect"), "{text}");
+}
+
+#[test]
+fn the_examples_wipe_stops_the_service_and_empties_a_folder_behind_a_link() {
+    let example: toml::Table = EXAMPLE.parse().unwrap();
+    for (node, number) in example["node"].as_array().unwrap().iter().zip(1..) {
+        let lib = tempfile::tempdir().unwrap();
+        // systemd makes this link for a service with `DynamicUser`.
+        let data = lib.path().join("private/outcry");
+        fs::create_dir_all(data.join("log")).unwrap();
+        std::os::unix::fs::symlink(&data, lib.path().join("outcry")).unwrap();
+        for name in ["secret.key", "node", "log/commands"] {
+            fs::write(data.join(name), "").unwrap();
+        }
+        let wipe = node["wipe"].as_str().unwrap();
+        let wipe = wipe
+            .replace(&format!("ssh host{number}"), "sh -c")
+            .replace("systemctl stop outcry", "ls /var/lib/outcry/node")
+            .replace("/var/lib", lib.path().to_str().unwrap());
+        let ended = Command::new("sh").args(["-c", &wipe]).output().unwrap();
+        assert!(ended.status.success() && ended.stdout.ends_with(b"/node\n"), "{ended:?}");
+        let left = fs::read_dir(&data).unwrap().map(|entry| entry.unwrap().file_name());
+        assert_eq!(Vec::from_iter(left), ["secret.key"]);
+    }
+}
+
+#[test]
+fn the_examples_symbol_has_the_filters_that_bots_read() {
+    let file = test_support::repository_path("packages/deploy/node.toml");
+    let config = config::load(Some(&file), [], &[]).unwrap();
+    let filters = config.venue.instruments[0].definition.filters;
+    assert!(!filters.price.tick.is_zero() && !filters.lot_size.step.is_zero());
+    assert!(!filters.notional.min.is_zero());
 }
