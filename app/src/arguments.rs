@@ -4,8 +4,9 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use bot_runner::folder_view::ViewFlags;
 use bot_runner::image::ImageFlags;
-use bot_runner::isolation::BotAccess;
+use bot_runner::isolation::{BotAccess, LocalServer};
 use bot_runner::key::KeyKind;
 use clap::{Args, Subcommand};
 use cli_support::open::path_parser;
@@ -57,6 +58,11 @@ pub struct Exec {
     /// Append blocked host names to this file, for a command that prints the bot's problems itself
     #[arg(long, hide = true, value_name = "FILE")]
     pub blocked_hosts: Option<PathBuf>,
+    /// With --blocked-hosts: a local port or socket that the bot may lack
+    #[arg(long, hide = true, value_name = "PORT|SOCKET")]
+    pub without: Vec<LocalServer>,
+    #[command(flatten)]
+    pub view: ViewFlags,
     /// Only check that a bot can be isolated here
     #[arg(long, exclusive = true)]
     pub check: bool,

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use bot_runner::folder_view::ViewFolders;
+use bot_runner::view_command::ViewCommand;
 use clap::{CommandFactory, Parser, Subcommand};
 use exchange::arguments::Serve;
 use exchange::market_flags::Markets;
@@ -289,9 +289,9 @@ pub enum Command {
     /// Used by --image: give a run a container of its own
     #[command(subcommand, hide = true)]
     RunContainer(RunContainer),
-    /// Used by certify, drills and comparisons: give a run a private view of the current folder
-    #[command(hide = true)]
-    FolderView(ViewFolders),
+    /// Used by the commands that test a bot: give a run a private view of the files
+    #[command(subcommand, hide = true)]
+    FolderView(ViewCommand),
     /// Used by the Python and npm packages: turn a test's options into arguments of `serve`
     #[command(hide = true)]
     FixtureOptions,

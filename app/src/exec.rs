@@ -44,6 +44,8 @@ pub fn exec(options: &Exec, out: &mut dyn Write) -> Result<(), (u8, anyhow::Erro
         access: &options.access,
         key: options.key,
         blocked_hosts: options.blocked_hosts.as_deref(),
+        view: &options.view,
+        without: &options.without,
     };
     Err(isolation::exec::run(&bot, |folder| match &account {
         Some(account) => account.open_target(options),

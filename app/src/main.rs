@@ -180,7 +180,7 @@ fn run(command: Command) -> Result<u8> {
         Command::RunContainer(RunContainer::Exec { number, command }) => {
             status = run_container::exec(number, command)?;
         }
-        Command::FolderView(folders) => bot_runner::folder_view::hold(&folders)?,
+        Command::FolderView(command) => bot_runner::view_command::run(&command)?,
         Command::FixtureOptions => outcry::fixture_options::write(std::io::stdin().lock(), out)?,
         Command::Backtest(args) => status = backtest::backtest(&args, &signals()?, out)?,
         Command::Certify(mut args) => {

@@ -50,6 +50,7 @@ impl Bot {
         view: Option<&FolderView>,
     ) -> Result<Bot> {
         let mut environment = environment(exchange, options.key, folder)?;
+        options.isolation.name_keys(&mut environment);
         let start = exchange.player.clock().context("the recording is not played")?.time;
         let bot_clock = match &plan.pace {
             Pace::Accelerated(_, library) => {

@@ -198,8 +198,8 @@ impl Processes<'_> {
         let mut folder = OsString::from("--comparison-folder=");
         folder.push(self.folder);
         let mut flags = vec![folder, format!("--comparison-run={run}").into()];
-        if let Some(written) = self.files.folder_of(&self.name_of(run)) {
-            flags.extend(["--run-files".into(), written.into()]);
+        if let Some(plan) = self.files.plan_of(&self.name_of(run)) {
+            flags.extend(Isolation::flags_of_run(&plan));
         }
         arguments.splice(end..end, flags);
         let output = File::create(output_file(self.folder, run))?;

@@ -1,5 +1,6 @@
-//! The files of a bot that has ordered in a first start. If it goes on from them in its second start, whose exchange has
-//! none of those orders, the result is wrong. A log file does no harm, because the bot does not read it.
+//! The files of a bot that has no private view, and has ordered in a first start. If it goes on from them in its second
+//! start, whose exchange has none of those orders, the result is wrong. A log file does no harm, because the bot does not
+//! read it.
 
 use std::path::Path;
 use std::time::SystemTime;

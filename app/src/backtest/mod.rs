@@ -20,7 +20,9 @@ use std::sync::atomic::Ordering;
 use anyhow::{Context, Result, ensure};
 use backtest::plan::{Pace, PaceFlags, Plan};
 use backtest::{Outcome, Problem};
+use bot_runner::folder_view::ViewPlan;
 use bot_runner::notice;
+use bot_runner::run_files::RunFiles;
 use cli_support::Signals;
 use cli_support::report_file::check_writable;
 
@@ -47,7 +49,8 @@ pub fn backtest(options: &Backtest, signals: &Signals, out: &mut dyn Write) -> R
         comparison.comparison_folder.as_deref().zip(comparison.comparison_run)
     {
         let own = compare::options_of_run(options, folder, run)?;
-        return run_and_report(&own, plan, signals, |outcome| {
+        let view = options.isolation.plan_of_run();
+        return run_and_report(&own, plan, view.as_ref(), signals, |outcome| {
             compare::write_result(outcome, folder, run)
         });
     }
@@ -57,18 +60,27 @@ pub fn backtest(options: &Backtest, signals: &Signals, out: &mut dyn Write) -> R
     if comparison.is_wanted() {
         return compare::compare(options, &signals.stop, out);
     }
-    run_and_report(options, plan, signals, |outcome| reports::write(options, outcome, out))
+    let files = RunFiles::of_single_run(&options.isolation, options.data.as_deref())?;
+    let view = files.as_ref().and_then(|files| files.plan_of("run"));
+    run_and_report(options, plan, view.as_ref(), signals, |outcome| {
+        if let Some(files) = files {
+            outcome.problems.extend(files.failure().map(Problem::ChangedFiles));
+            outcome.run_files = files.keep();
+        }
+        reports::write(options, &*outcome, out)
+    })
 }
 
 fn run_and_report(
     options: &Backtest,
     plan: Plan,
+    view: Option<&ViewPlan>,
     signals: &Signals,
-    report: impl FnOnce(&Outcome) -> Result<()>,
+    report: impl FnOnce(&mut Outcome) -> Result<()>,
 ) -> Result<u8> {
     let mut start = (plan, None);
-    let outcome = loop {
-        start = match run::run(options, start, &signals.stop) {
+    let mut outcome = loop {
+        start = match run::run(options, start, view, &signals.stop) {
             Ok(ControlFlow::Break(outcome)) => break outcome,
             Ok(ControlFlow::Continue(start)) => start,
             Err(error) if signals.stop.load(Ordering::Acquire) => {
@@ -86,7 +98,7 @@ fn run_and_report(
         });
         options.data.as_deref().map_or(Ok(()), empty_folder)?;
     };
-    report(&outcome)?;
+    report(&mut outcome)?;
     Ok(outcome.exit_code())
 }
 

@@ -13,7 +13,7 @@ use backtest::progress::ProgressBar;
 use backtest::review::{Played, Review, review};
 use backtest::watch::{Ending, Observation, Watch, announce};
 use backtest::{DataKind, Outcome, Problem, clock, problem_warning, span_text};
-use bot_runner::folder_view::FolderView;
+use bot_runner::folder_view::{FolderView, ViewPlan};
 use bot_runner::{blocked, problems};
 use cli_support::text::command_line;
 use exchange::embedded::{EmbeddedExchange, Handles};
@@ -41,6 +41,7 @@ pub(super) type Start = (Plan, Option<FirstStartFiles>);
 pub(super) fn run(
     options: &Backtest,
     (plan, earlier_files): Start,
+    view: Option<&ViewPlan>,
     stop: &AtomicBool,
 ) -> Result<ControlFlow<Outcome, Start>> {
     let folder = platform::temporary::folder("outcry-backtest-")
@@ -48,8 +49,9 @@ pub(super) fn run(
     let runtime = platform::memory_folder("outcry-backtest-")?;
     let data = options.data.clone().unwrap_or_else(|| folder.path().join("data"));
     let (mut thread, exchange) = venue::start(options, &plan, (&data, runtime.path()), stop)?;
-    let ended = Run { options, exchange: &exchange, earlier_files: earlier_files.as_ref(), stop }
-        .play(plan, &mut thread, folder.path());
+    let view = view.map(|view| FolderView::open(view, &[folder.path(), runtime.path(), &data]));
+    let run = Run { options, exchange: &exchange, earlier_files: earlier_files.as_ref(), stop };
+    let ended = view.transpose().and_then(|view| run.play(plan, &mut thread, folder.path(), view));
     drop(exchange);
     thread.stop().and(ended)
 }
@@ -67,6 +69,7 @@ impl Run<'_> {
         plan: Plan,
         thread: &mut EmbeddedExchange,
         folder: &Path,
+        view: Option<FolderView>,
     ) -> Result<ControlFlow<Outcome, Start>> {
         let Run { options, exchange, earlier_files, stop } = *self;
         let quote = venue::quote(options, Recorded::of(exchange))?;
@@ -77,8 +80,6 @@ impl Run<'_> {
         if !plan.is_default {
             announce(&plan);
         }
-        let run_files = options.isolation.run_files.as_deref();
-        let view = run_files.map(|written| FolderView::open(written, folder)).transpose()?;
         let started = SystemTime::now();
         let mut bot = Bot::start(options, &plan, exchange, folder, view.as_ref())?;
         let mut watch = Watch::new(plan, Duration::from_secs(options.patience), Instant::now());
@@ -93,7 +94,7 @@ impl Run<'_> {
             Ending::Restart(plan) => {
                 let mut files = None;
                 if let Some(view) = view {
-                    view.discard()?;
+                    view.discard();
                 } else if self.has_ordered() {
                     let folder = options.isolation.working_folder();
                     files = FirstStartFiles::find(folder, started, options.data.as_deref());
@@ -106,7 +107,12 @@ impl Run<'_> {
         if let Some(files) = earlier_files.filter(|_| !self.is_stopped()) {
             files.check(true, || self.has_ordered())?;
         }
-        let outcome = self.outcome(watch, results, problem, settings)?;
+        let mut outcome = self.outcome(watch, results, problem, settings)?;
+        if let Some(lack) = blocked::lack(&bot_problems) {
+            // It may be the cause of any other problem but an interruption.
+            let place = usize::from(outcome.problems.first() == Some(&Problem::Interrupted));
+            outcome.problems.insert(place, Problem::Blocked(lack));
+        }
         let unreachable = blocked::hosts(&bot_problems).into_iter().map(str::to_owned).collect();
         Ok(ControlFlow::Break(Outcome { unreachable, ..outcome }))
     }
@@ -203,6 +209,7 @@ impl Run<'_> {
             notes: exchange.recording.notes().to_vec(),
             warnings,
             unreachable: Vec::new(),
+            run_files: None,
             settings,
             summary: whole.total.summary,
             history: whole.total.history,

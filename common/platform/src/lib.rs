@@ -14,6 +14,7 @@ pub mod faketime;
 pub mod idle_polls;
 #[cfg_attr(not(target_os = "linux"), path = "not_linux.rs")]
 pub mod linux;
+pub mod listeners;
 pub mod machine;
 #[cfg_attr(not(target_os = "linux"), path = "no_namespaces.rs")]
 pub mod namespaces;

@@ -48,7 +48,7 @@ fn network_namespace_at(process: &Path) -> io::Result<String> {
 }
 
 impl Neighbor {
-    fn folder(&self) -> PathBuf {
+    pub(crate) fn folder(&self) -> PathBuf {
         PathBuf::from(format!("/proc/{}", self.id))
     }
 
@@ -88,7 +88,7 @@ impl Neighbor {
 }
 
 /// Reads the last two columns of a row of `/proc/net/unix`. A path may have spaces, and `@` marks a socket without a file.
-fn inode_and_path(row: &str) -> Option<(&str, &str)> {
+pub(crate) fn inode_and_path(row: &str) -> Option<(&str, &str)> {
     const COLUMNS_BEFORE_INODE: usize = 6;
     let mut rest = row;
     for _ in 0..COLUMNS_BEFORE_INODE {

@@ -63,12 +63,10 @@ def test_the_name_of_a_report_chooses_its_format(binary, tmp_path, size, failure
 
 
 def test_an_interrupted_comparison_ends_its_bots_and_says_so(binary, tmp_path):
-    command = [binary, "backtest", write(tmp_path / "ABCUSDT_1h.csv", walk(5)), "--lockstep", "--json=../runs.json"]
-    bot = "cd ..; echo $$ > new$N; mv new$N bot$N; exec sleep 600"
-    command += ["--vary=N=1,2,3", "--jobs=2", "--", "sh", "-c", bot]
-    # What a bot writes to its own folder is private to its run.
-    (tmp_path / "folder").mkdir()
-    with background(command, cwd=tmp_path / "folder") as process:
+    command = [binary, "backtest", write(tmp_path / "ABCUSDT_1h.csv", walk(5)), "--lockstep", "--json=runs.json"]
+    bot = "echo $$ > new$N; mv new$N bot$N; exec sleep 600"
+    command += ["--vary=N=1,2,3", "--jobs=2", "--share=.", "--", "sh", "-c", bot]
+    with background(command, cwd=tmp_path) as process:
         until(lambda: len(list(tmp_path.glob("bot?"))) == 2, "two bots")
         os.killpg(process.pid, signal.SIGINT)
         assert process.wait(60) == 130

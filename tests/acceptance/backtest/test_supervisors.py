@@ -21,7 +21,8 @@ time.sleep(99999)
 def test_a_supervisor_wakes_only_when_its_children_change(binary, tmp_path):
     (tmp_path / "supervisord").write_text(SUPERVISOR)
     (tmp_path / "supervisord").chmod(0o755)
-    run(binary, "backtest", "generated", "--to=2025-01-01T03:00", "--skip-idle", "--", "./supervisord", cwd=tmp_path)
+    flags = ["--to=2025-01-01T03:00", "--skip-idle", "--share=."]
+    run(binary, "backtest", "generated", *flags, "--", "./supervisord", cwd=tmp_path)
     wakeups, seconds = map(int, (tmp_path / "counted").read_text().split())
     assert wakeups < 130
     assert 7_200 <= seconds <= 7_202

@@ -97,10 +97,9 @@ def test_a_stop_meets_a_gap_in_a_moving_market(certify):
 
 
 def test_a_verdict_does_not_wait_for_later_scenarios(run, tmp_path_factory):
-    # In the current folder, each run would have a log of its own.
     log = tmp_path_factory.mktemp("output") / "log"
     bot = f"sh -c 'echo started >> {log}; exec python3 {FOLDER}/bots/dca.py'"
-    run("sh", "-c", f"outcry certify --jobs 1 --only reset,slow -- {bot} >> {log}")
+    run("sh", "-c", f"outcry certify --jobs 1 --only reset,slow --share {log} -- {bot} >> {log}")
     lines = log.read_text().splitlines()
     first_words = [line.partition(" ")[0] for line in lines]
     assert "started" in first_words[first_words.index("reset") : first_words.index("slow")]
@@ -116,7 +115,7 @@ def test_an_exchange_whose_clock_stands_ends_when_certify_is_killed(binary, tmp_
     started = tmp_path_factory.mktemp("output") / "started"
     os.mkfifo(started)
     bot = f"echo > {started}; exec python3 {FOLDER}/rare_bot.py clock 360000000"
-    command = [binary, "certify", "--only", "calm", "--clock", "simulated", "--", "sh", "-c", bot]
+    command = [binary, "certify", "--only", "calm", "--clock", "simulated", "--share", started, "--", "sh", "-c", bot]
     with subprocess.Popen(command, cwd=tmp_path, env=client_environment()) as process:
         started.read_text()
         exchange = exchange_of(process)

@@ -129,14 +129,27 @@ def test_a_launcher_in_the_container_is_not_rejected(outcry, call, here):
     assert "\nstart bot.js\n" in call(*outcry("exec", "--", "./pm2", "start", "bot.js"))
 
 
-def test_a_file_that_reaches_later_runs_fails_the_result(outcry, call, here):
+COMPARISON = ["backtest", "generated", "--to=2025-01-01T02:00", "--skip-idle", "--vary=PAUSE=1800,3600"]
+
+
+def test_each_run_starts_in_a_copy_whose_changes_reach_the_host(outcry, call, here):
     here.chmod(0o777)
     (here / "settings.json").write_text("{}")
-    script = "mkdir -p state; echo >> state/position.json; exec python3 /app/bot.py"
-    comparison = ["backtest", "generated", "--to=2025-01-01T02:00", "--skip-idle", "--vary=PAUSE=1800,3600"]
-    for command, status in [(["certify", "--only=calm"], 2), (comparison, 1)]:
+    script = "test -e settings.json; mkdir state; echo >> state/position.json; exec python3 /app/bot.py"
+    for command in [["certify", "--only=calm"], COMPARISON, COMPARISON[:-1]]:
+        printed = call(*outcry(*command, *KEYS, "--", "sh", "-ec", script))
+        kept = Path(re.search(r"\(state/position.json\) is in (/tmp/outcry-runs-\w+)", printed)[1])
+        assert list(kept.glob("*/state/position.json"))
+        shutil.rmtree(kept)
+    assert not (here / "state").exists()
+
+
+def test_a_file_that_reaches_later_runs_fails_the_result(outcry, call, here):
+    here.chmod(0o777)
+    script = "echo >> /outcry/current/position.json; exec python3 /app/bot.py"
+    for command, status in [(["certify", "--only=calm"], 2), (COMPARISON, 1)]:
         printed = call(*outcry(*command, *KEYS, "--", "sh", "-c", script), status=status)
-        assert "have changed: state/position.json. " in printed
+        assert "have changed: position.json. " in printed
 
 
 def test_each_run_starts_from_the_files_of_the_image_and_a_restart_keeps_them(outcry, call, tmp_path):

@@ -58,7 +58,7 @@ def test_a_sample_has_nothing_from_after_its_time(binary, tmp_path):
 
 def test_the_reader_moves_the_clock_and_gets_levels_and_trades(binary, tmp_path, levels):
     env = client_environment() | {"PYTHONPATH": str(ROOT / "packages/python/src")}
-    run(binary, "backtest", "in", "--lockstep", "--", sys.executable, "-c", READER, cwd=tmp_path, env=env)
+    run(binary, "backtest", "in", "--lockstep", "--share=.", "--", sys.executable, "-c", READER, cwd=tmp_path, env=env)
     assert json.loads((tmp_path / "read.json").read_text()) == [
         [[[99 - level, row] for level in range(levels)], [[101, row - 1, "BUY"]] if row > 1 else []]
         for row in range(1, 11)

@@ -77,7 +77,8 @@ class Backtest:
 
 @contextmanager
 def backtest(binary: Path, *arguments: str | Path) -> Iterator[Backtest]:
-    command = [binary, "backtest", *arguments, "--lockstep", "--json", "report.json", "--", "sh", "-c", HAND_OVER]
+    flags = ["--lockstep", "--share=.", "--json=report.json"]
+    command = [binary, "backtest", *arguments, *flags, "--", "sh", "-c", HAND_OVER]
     with tempfile.TemporaryDirectory() as folder, subprocess.Popen(command, cwd=folder) as process:
         try:
             test = Backtest(Path(folder), process, "--futures" in arguments)

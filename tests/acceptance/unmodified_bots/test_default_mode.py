@@ -37,7 +37,7 @@ def test_a_bot_that_moves_the_clock_has_the_result_of_lockstep(shell, beginning)
 def test_a_first_start_ends_at_its_first_clock_request(shell):
     move = """curl -s -H "Authorization: Bearer $ADMIN_TOKEN" --json @end.json $BASE_HTTP/admin/v1/clock"""
     (shell.folder / "end.json").write_text('{"action": "run", "until": "end"}')
-    shell.backtest(f"--to 2024-08-08T05:01 -- sh -ec 'echo before >> steps; {move}; echo after >> steps'")
+    shell.backtest(f"--to 2024-08-08T05:01 --share . -- sh -ec 'echo before >> steps; {move}; echo after >> steps'")
     assert (shell.folder / "steps").read_text().split() == ["before", "before", "after"]
 
 

@@ -56,7 +56,8 @@ impl Backtest {
         let (file, json, html, own) =
             (path(name), path("result.json"), path("result.html"), path(""));
         fs::write(&file, recording).unwrap();
-        let isolation: &[&str] = if network == Network::Shared { &["--no-isolate"] } else { &[] };
+        let isolation: &[&str] =
+            if network == Network::Shared { &["--no-isolate"] } else { &["--share", &own] };
         let arguments = [
             &["backtest", &file, "--json", &json, "--report", &html],
             isolation,

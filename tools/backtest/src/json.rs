@@ -21,6 +21,8 @@ pub(crate) fn write_json(outcome: &Outcome, out: &mut dyn Write) -> io::Result<(
     };
     writeln!(out, "{{")?;
     write_fields(&run(outcome), out)?;
+    let run_files = outcome.run_files.as_ref().map(|folder| folder.to_string_lossy());
+    write_fields(&json!({ "runFiles": run_files }), out)?;
     write_fields(&figures(outcome, summary, history), out)?;
     if outcome.main.is_some() {
         writeln!(out, "\"total\": {{")?;

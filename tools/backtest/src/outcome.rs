@@ -3,8 +3,10 @@
 use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::Range;
+use std::path::PathBuf;
 use std::time::Duration;
 
+use bot_runner::run_files::kept_text;
 use cli_support::text::{count, one_line};
 use pnl::text::{Figures, percent, rounded, signed, time};
 use pnl::{History, Performance, Period, Periods, Ratio, SHARPE_DAYS_MIN, Summary};
@@ -41,6 +43,12 @@ protocol::text_enum! {
 pub enum Problem {
     #[error("The run was interrupted.")]
     Interrupted,
+    /// The bot has lacked a server of this machine. The text names it, and the next step.
+    #[error("{0}.")]
+    Blocked(String),
+    /// The bot has changed the user's files. The text names them, and the next step.
+    #[error("{0}.")]
+    ChangedFiles(String),
     /// With its exit status.
     #[error("The bot failed ({0}): see its output.")]
     BotFailed(String),
@@ -80,6 +88,8 @@ impl Problem {
     pub(crate) const fn status(&self) -> &'static str {
         match self {
             Problem::Interrupted => "interrupted",
+            Problem::Blocked(_) => "bot-blocked",
+            Problem::ChangedFiles(_) => "shared-files",
             Problem::BotFailed(_) => "bot-failed",
             Problem::BotExited => "bot-exited",
             Problem::NoRequest(_) | Problem::ClockNotMoved(_) | Problem::NeverConnected => {
@@ -164,6 +174,8 @@ pub struct Outcome {
     pub notes: Vec<String>,
     /// The hosts and ports that the bot could not reach. The warnings name them too.
     pub unreachable: Vec<String>,
+    /// The folder that keeps what the bot has written.
+    pub run_files: Option<PathBuf>,
     /// Names as in the JSON, and values.
     pub settings: Vec<(&'static str, String)>,
     /// Of the whole account.
@@ -385,6 +397,9 @@ impl fmt::Display for Outcome {
                 );
                 writeln!(f, "  {}", line(&text))?;
             }
+        }
+        if let Some(folder) = &self.run_files {
+            writeln!(f, "\n{}", kept_text(folder))?;
         }
         if !(self.warnings.is_empty() && self.problems.is_empty()) {
             writeln!(f)?;

@@ -56,6 +56,7 @@ fn outcome(minutes: u64) -> Outcome {
         shift_ms: 0,
         problems: Vec::new(),
         unreachable: Vec::new(),
+        run_files: None,
         leading_warnings: vec![MARKUP.to_owned()],
         notes: vec![MARKUP.to_owned()],
         warnings: vec![MARKUP.to_owned()],

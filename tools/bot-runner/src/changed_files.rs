@@ -1,4 +1,4 @@
-//! Finds the files that have changed in the bot's working folder, for runs that have to share it.
+//! Finds the files that have changed in the bot's working folder, for runs that can reach the real one.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, Metadata};
@@ -25,6 +25,8 @@ pub struct ChangedFiles {
     folder: PathBuf,
     /// The watched files and folders.
     tops: Vec<PathBuf>,
+    /// These may change.
+    shared: Vec<PathBuf>,
     before: Listing,
 }
 
@@ -38,28 +40,17 @@ struct Version {
 
 impl ChangedFiles {
     /// Watches the folder, and what its links lead to.
-    pub(crate) fn watch(folder: &Path) -> Result<ChangedFiles> {
+    pub(crate) fn watch(folder: &Path, shared: &[PathBuf]) -> Result<ChangedFiles> {
         let folder = fs::canonicalize(folder).unwrap_or_default();
-        let tops = iter::once(folder.clone()).chain(link_targets(&folder)).collect();
-        ChangedFiles::of(folder, tops)
-    }
-
-    /// Watches only what the folder's links lead to outside of it, which no view covers.
-    pub(crate) fn watch_links(folder: &Path) -> Result<ChangedFiles> {
-        let folder = fs::canonicalize(folder).unwrap_or_default();
-        let tops = link_targets(&folder);
-        ChangedFiles::of(folder, tops)
-    }
-
-    fn of(folder: PathBuf, tops: Vec<PathBuf>) -> Result<ChangedFiles> {
+        let tops = Vec::from_iter(iter::once(folder.clone()).chain(link_targets(&folder)));
         let before = list(&tops);
         ensure!(
             before.len() < ENTRIES_MAX,
-            "the runs share {} or what its links lead to, with too many files to see whether the bot changes one: start \
+            "the runs can reach {} or what its links lead to, with too many files to see whether the bot changes one: start \
              from a folder that has only the bot",
             folder.display()
         );
-        Ok(ChangedFiles { folder, tops, before })
+        Ok(ChangedFiles { folder, tops, shared: shared.to_vec(), before })
     }
 
     /// Examines the files again, and names those that differ from the start.
@@ -68,13 +59,17 @@ impl ChangedFiles {
         let all = now.keys().chain(self.before.keys());
         let changed =
             BTreeSet::from_iter(all.filter(|file| now.get(*file) != self.before.get(*file)));
-        names(&self.folder, &without_own_outputs(changed.into_iter().cloned().collect()))
+        // A shared path may have been made since the start.
+        let shared = Vec::from_iter(self.shared.iter().flat_map(fs::canonicalize));
+        let changed =
+            changed.into_iter().filter(|file| !shared.iter().any(|path| file.starts_with(path)));
+        names(&self.folder, &without_own_outputs(changed.cloned().collect()))
     }
 }
 
 /// The files that were written after this time, except those below `other`.
 pub fn written_since(folder: &Path, time: SystemTime, other: Option<&Path>) -> Vec<PathBuf> {
-    let Ok(ChangedFiles { mut before, .. }) = ChangedFiles::watch(folder) else {
+    let Ok(ChangedFiles { mut before, .. }) = ChangedFiles::watch(folder, &[]) else {
         return Vec::new();
     };
     let other = other.and_then(|other| fs::canonicalize(other).ok());
@@ -96,8 +91,25 @@ pub fn names(folder: &Path, files: &[PathBuf]) -> Option<String> {
     (!names.is_empty()).then(|| names.join(", "))
 }
 
+/// The files in a folder and below it, relative to it.
+pub(crate) fn files_below(folder: &Path) -> Vec<PathBuf> {
+    let mut files = Vec::new();
+    let mut waiting = vec![PathBuf::new()];
+    while files.len() < ENTRIES_MAX
+        && let Some(inner) = waiting.pop()
+    {
+        for entry in fs::read_dir(folder.join(&inner)).into_iter().flatten().flatten() {
+            let is_folder = entry.file_type().is_ok_and(|kind| kind.is_dir());
+            let list = if is_folder { &mut waiting } else { &mut files };
+            list.push(inner.join(entry.file_name()));
+        }
+    }
+    files.sort_unstable();
+    files
+}
+
 /// These paths and all below them, except for caches and tools, up to a limit. It follows no link.
-pub(crate) fn entries(tops: &[PathBuf]) -> Vec<(PathBuf, Metadata)> {
+fn entries(tops: &[PathBuf]) -> Vec<(PathBuf, Metadata)> {
     let mut found = Vec::new();
     let mut waiting = tops.to_vec();
     let mut files = 0;
@@ -157,7 +169,7 @@ pub(crate) fn is_cache(folder: &Path) -> bool {
     CACHE_FOLDERS.iter().any(|cache| name == *cache) || folder.join(CACHE_TAG).exists()
 }
 
-fn is_ignored(folder: &Path) -> bool {
+pub(crate) fn is_ignored(folder: &Path) -> bool {
     let name = folder.file_name().unwrap_or_default().to_string_lossy();
     let is_of_this_program = name.trim_start_matches('.').starts_with("outcry-");
     // The kernel's own file systems have no blocks.

@@ -1,10 +1,12 @@
 //! The flags with which a command runs its bot under `outcry exec`.
 
 use std::ffi::OsString;
+use std::fmt;
 use std::fs::{File, Permissions};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::str::FromStr;
 use std::sync::OnceLock;
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
@@ -13,7 +15,7 @@ use cli_support::open::path_parser;
 use sdk::this_program;
 
 use crate::blocked::record_file;
-use crate::folder_view::FolderView;
+use crate::folder_view::{FolderView, ViewPlan, path_flag};
 use crate::process::Environment;
 use crate::run_container::RunContainer;
 use crate::start_advice;
@@ -42,6 +44,35 @@ pub struct PublishedPort {
     pub inner: u16,
 }
 
+/// A server of this machine without which a bot is tested on purpose.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum LocalServer {
+    Port(u16),
+    /// It may also be a folder of sockets.
+    Socket(PathBuf),
+}
+
+impl FromStr for LocalServer {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<LocalServer, &'static str> {
+        match text.parse() {
+            Ok(port @ 1..) => Ok(LocalServer::Port(port)),
+            _ if text.contains('/') => Ok(LocalServer::Socket(text.into())),
+            _ => Err("expected a port or the path of a socket, as in 5432 or ./db.sock"),
+        }
+    }
+}
+
+impl fmt::Display for LocalServer {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            LocalServer::Port(port) => write!(f, "{port}"),
+            LocalServer::Socket(path) => write!(f, "{}", path.display()),
+        }
+    }
+}
+
 /// What an isolated bot gets besides the exchange.
 #[derive(Debug, Clone, Default, Args)]
 pub struct BotAccess {
@@ -68,9 +99,6 @@ pub struct BotAccess {
     /// Working folder of an image's own command
     #[arg(long, hide = true, value_name = "DIR")]
     pub bot_folder: Option<PathBuf>,
-    /// A namespace of the run's view of the current folder
-    #[arg(long, hide = true, value_name = "FILE")]
-    pub join: Vec<PathBuf>,
 }
 
 #[derive(Debug, Clone, Default, Args)]
@@ -78,17 +106,26 @@ pub struct BotAccess {
 pub struct Isolation {
     /// Leave the bot this machine's network, in which it can reach real venues; it must then connect to BASE_HTTP
     #[arg(long, help_heading = "Isolation", conflicts_with_all = ["isolate", "isolated"])]
-    #[arg(conflicts_with_all = ["key_env", "secret_env", "forward", "publish", "ca_bundle", "extra_host"])]
+    #[arg(conflicts_with_all = ["without", "forward", "publish", "ca_bundle", "extra_host"])]
     no_isolate: bool,
+    /// Let the bot change this real file or folder, or reach this Unix socket; may be repeated
+    #[arg(long, value_name = "PATH", value_parser = path_parser(), help_heading = "Isolation")]
+    share: Vec<PathBuf>,
+    /// Accept a run in which the bot cannot reach this local TCP port or Unix socket; may be repeated
+    #[arg(long, value_name = "PORT|SOCKET", value_delimiter = ',', help_heading = "Isolation")]
+    without: Vec<LocalServer>,
     /// The default
     #[arg(long, hide = true)]
     isolate: bool,
     /// In the first container of --image: the host starts a container for each run
     #[arg(long, hide = true)]
     run_containers: bool,
-    /// In the process of one run of a comparison: the folder for what the bot writes to the current one
+    /// In the process of one run of a comparison: the folder for what the bot writes
     #[arg(long, hide = true, value_name = "DIR")]
-    pub run_files: Option<PathBuf>,
+    run_files: Option<PathBuf>,
+    /// In the same process: the run gets layers, and no copy
+    #[arg(long, hide = true)]
+    run_layers: bool,
     #[command(flatten)]
     access: BotAccess,
     /// The result of [`Isolation::check`].
@@ -99,6 +136,13 @@ pub struct Isolation {
 impl Isolation {
     /// Fails now if the bot could not be isolated, which would later look like a failure of the bot.
     pub fn check(&self, bot: &[OsString]) -> Result<()> {
+        for path in &self.share {
+            ensure!(
+                path.exists(),
+                "--share {}: it does not exist: make it first, or share the folder that will have it",
+                path.display()
+            );
+        }
         if self.no_isolate {
             return Ok(());
         }
@@ -107,7 +151,7 @@ impl Isolation {
         })
     }
 
-    fn try_exec(&self, bot: &[OsString]) -> Result<()> {
+    pub(crate) fn try_exec(&self, bot: &[OsString]) -> Result<()> {
         let output = Command::new(this_program()).args(["exec", "--check"]).output()?;
         let message = String::from_utf8_lossy(&output.stderr);
         ensure!(output.status.success(), "{}", message.trim().trim_start_matches("outcry: "));
@@ -118,7 +162,7 @@ impl Isolation {
     /// Fails now if the bot's program is missing. Under `exec`, that would look like a failure of the bot.
     pub fn require_program(&self, bot: &[OsString]) -> Result<()> {
         // An image's own command starts in another folder.
-        if self.access.bot_folder.is_some() { Ok(()) } else { start_advice::require_program(bot) }
+        if self.starts_in_image() { Ok(()) } else { start_advice::require_program(bot) }
     }
 
     /// The next step for a bot that sends no request.
@@ -130,18 +174,55 @@ impl Isolation {
         }
     }
 
-    /// Says why a run cannot get a private view of the bot's folder, if that is known without trying.
-    pub(crate) fn reason_for_shared_folder(&self) -> Option<&'static str> {
+    /// Says why a run cannot get private layers, if that is known without trying.
+    pub(crate) fn reason_for_no_layers(&self) -> Option<&'static str> {
         if self.no_isolate {
             Some("of --no-isolate")
         } else if self.is_in_container() || self.run_containers {
-            Some("a container cannot give each run a view of its own")
+            Some("it runs in a container without namespaces")
         } else {
             None
         }
     }
 
-    fn is_in_container(&self) -> bool {
+    pub(crate) fn is_off(&self) -> bool {
+        self.no_isolate
+    }
+
+    /// Whether the bot is an image's own command, which starts in a folder of the image.
+    pub(crate) fn starts_in_image(&self) -> bool {
+        self.access.bot_folder.is_some()
+    }
+
+    pub(crate) fn shared(&self) -> &[PathBuf] {
+        &self.share
+    }
+
+    /// The flags that give the process of one run of a comparison this plan.
+    pub fn flags_of_run(plan: &ViewPlan) -> Vec<OsString> {
+        let mut flags = vec![path_flag("--run-files", &plan.kept)];
+        flags.extend(plan.has_layers.then(|| "--run-layers".into()));
+        flags
+    }
+
+    /// The plan that [`Isolation::flags_of_run`] has passed.
+    pub fn plan_of_run(&self) -> Option<ViewPlan> {
+        self.run_files.clone().map(|kept| ViewPlan { kept, has_layers: self.run_layers })
+    }
+
+    /// Sets the variables of `--key-env` and `--secret-env`, if there is no `exec` to do that.
+    pub fn name_keys(&self, environment: &mut Environment) {
+        if !self.no_isolate {
+            return;
+        }
+        let BotAccess { key_env, secret_env, .. } = &self.access;
+        for (names, source) in [(key_env, "KEY_A"), (secret_env, "SECRET_A")] {
+            let value = environment.get(source).unwrap_or_default().to_owned();
+            names.iter().for_each(|name| environment.set(name, &value));
+        }
+    }
+
+    pub(crate) fn is_in_container(&self) -> bool {
         self.is_in_container.get() == Some(&true)
     }
 
@@ -174,6 +255,8 @@ impl Isolation {
         flags.extend(forward.iter().map(|it| format!("--forward={it}")));
         flags.extend(ca_bundle.iter().map(|it| format!("--ca-bundle={}", it.display())));
         flags.extend(extra_host.iter().map(|host| format!("--extra-host={host}")));
+        flags.extend(self.share.iter().map(|path| format!("--share={}", path.display())));
+        flags.extend(self.without.iter().map(|server| format!("--without={server}")));
         flags
     }
 
@@ -216,9 +299,18 @@ impl Isolation {
         is_beside_bot: bool,
     ) -> Result<Vec<OsString>> {
         if is_beside_bot && self.is_in_container() {
-            return Ok(words.to_vec());
+            return Ok(self.in_copy(words, view));
         }
         self.under_exec(self.flags_of_any_command(), words, environment, view)
+    }
+
+    /// Returns the command that runs these words in a view without layers, and without `exec`.
+    fn in_copy(&self, command: &[OsString], view: Option<&FolderView>) -> Vec<OsString> {
+        let Some(view) = view else { return command.to_vec() };
+        let mut words = vec![this_program().into(), "folder-view".into(), "enter".into()];
+        words.extend(view.flags());
+        words.extend(self.share.iter().map(|path| path_flag("--share", path)));
+        [&words, &["--".into()][..], command].concat()
     }
 
     fn under_exec(
@@ -229,12 +321,12 @@ impl Isolation {
         view: Option<&FolderView>,
     ) -> Result<Vec<OsString>> {
         if self.no_isolate {
-            return Ok(command.to_vec());
+            return Ok(self.in_copy(command, view));
         }
         let url = environment.get("BASE_HTTP").context("the exchange has no address")?;
         let mut words = vec![this_program().into(), "exec".into(), format!("--url={url}").into()];
         words.extend(flags.into_iter().map(OsString::from));
-        words.extend(view.into_iter().flat_map(FolderView::flags).map(OsString::from));
+        words.extend(view.into_iter().flat_map(FolderView::flags));
         if let Some(file) = environment.bot_folder().map(record_file) {
             words.extend(["--blocked-hosts".into(), file.into()]);
         }

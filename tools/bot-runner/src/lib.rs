@@ -15,5 +15,6 @@ pub mod run_container;
 pub mod run_files;
 pub mod start_advice;
 mod supervisors;
+pub mod view_command;
 
 pub use notice::notice;

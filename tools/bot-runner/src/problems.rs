@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use cli_support::text::{count, one_line};
+use cli_support::text::{count, one_line, shell_word};
 use sdk::Rest;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -11,6 +11,8 @@ use serde_json::Value;
 /// The most problems in a list.
 const LISTED_MAX: usize = 12;
 const HOST_KIND: &str = "host";
+/// A blocked port or socket on which a server of this machine listens.
+pub(crate) const SERVER_KIND: &str = "server";
 const BLOCKED: &str = "blocked ";
 const OTHER_STREAMS: &str = ", nor can others like it";
 /// It leaves room for the signed text of an order list.
@@ -27,11 +29,14 @@ pub struct Problem {
 }
 
 impl Problem {
-    /// `host` is a name, `localhost:PORT`, or another address with its port.
+    /// `host` is a name, `localhost:PORT`, another address with its port, or the path of a socket.
     pub fn of_blocked_host(host: &str, count: u64) -> Problem {
         let advice = match host.strip_prefix("localhost:") {
             Some(port) => {
                 format!("if the bot needs a server on this machine, add --forward {port}")
+            }
+            None if host.starts_with('/') => {
+                format!("if the bot needs this socket, add --share {}", shell_word(host))
             }
             None => {
                 format!("{}, or serve it on localhost and add --forward PORT", host_advice(host))
@@ -40,9 +45,25 @@ impl Problem {
         Problem { kind: HOST_KIND.to_owned(), text: format!("{BLOCKED}{host}"), count, advice }
     }
 
-    pub fn blocked_host(&self) -> Option<&str> {
-        self.text.strip_prefix(BLOCKED).filter(|_| self.kind == HOST_KIND)
+    /// The same for a server that is in use on this machine.
+    pub fn of_blocked_server(host: &str, count: u64) -> Problem {
+        let advice = format!("it is in use on this machine; {}", server_advice(host));
+        Problem { kind: SERVER_KIND.to_owned(), advice, ..Problem::of_blocked_host(host, count) }
     }
+
+    pub fn blocked_host(&self) -> Option<&str> {
+        self.text.strip_prefix(BLOCKED).filter(|_| [HOST_KIND, SERVER_KIND].contains(&&*self.kind))
+    }
+}
+
+pub(crate) fn server_advice(host: &str) -> String {
+    let (sharing, server) = match host.rsplit_once(':').filter(|_| !host.starts_with('/')) {
+        Some(("localhost", port)) => ("add --forward", port),
+        Some((_, port)) => ("call it as localhost and add --forward", port),
+        None => ("add --share", host),
+    };
+    let server = shell_word(server);
+    format!("{sharing} {server} to share it, or --without {server} to test the bot without it")
 }
 
 fn host_advice(host: &str) -> String {

@@ -33,11 +33,12 @@ mod variants;
 mod verdict;
 
 use std::io::Write;
+use std::sync::PoisonError;
 use std::sync::atomic::Ordering;
 
 use anyhow::{Context, Result};
-use bot_runner::problems;
 use bot_runner::run_files::{RunFiles, kept_text};
+use bot_runner::{blocked, problems};
 use cli_support::Signals;
 use demo_flags::generated;
 
@@ -77,7 +78,7 @@ pub fn certify(options: &Certify, signals: &Signals, out: &mut dyn Write) -> Res
     };
     let (began, position) =
         (text::now(), |name: &str| scenarios.iter().position(|it| it.name == name));
-    let problems = std::sync::Mutex::default();
+    let problems = std::sync::Mutex::<Vec<_>>::default();
     let files = RunFiles::prepare(&options.isolation)?;
     let ran = run::run_all(
         options,
@@ -87,16 +88,20 @@ pub fn certify(options: &Certify, signals: &Signals, out: &mut dyn Write) -> Res
         &problems,
         &files,
         &mut |mut verdict| {
+            if blocked::lack(&problems.lock().unwrap_or_else(PoisonError::into_inner)).is_some() {
+                signals.stop.store(true, Ordering::Release);
+                return Ok(());
+            }
             let scenario =
                 position(&verdict.scenario).map(|at| &scenarios[at]).context("a scenario")?;
             verdict.again = options.repeating(scenario, verdict.seed);
             verdict.other_runs.iter_mut().for_each(|run| run.seed = verdict.seed);
             write!(out, "{}", terminal::verdict(&report, &verdict))?;
             report.verdicts.push(verdict);
-            if report.shared_files.is_none()
+            if report.void_reason.is_none()
                 && let Some(failure) = files.failure()
             {
-                report.shared_files = Some(failure);
+                report.void_reason = Some(failure);
                 signals.stop.store(true, Ordering::Release);
             }
             Ok(out.flush()?)
@@ -104,6 +109,7 @@ pub fn certify(options: &Certify, signals: &Signals, out: &mut dyn Write) -> Res
     );
     // The list often says why the bot could not be run.
     report.problems = problems.into_inner().unwrap_or_default();
+    report.void_reason = blocked::lack(&report.problems).or(report.void_reason);
     write!(out, "{}", problems::text(&report.problems))?;
     report.run_files = files.keep();
     if let (Err(_), Some(folder)) = (&ran, &report.run_files) {

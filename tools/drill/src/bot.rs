@@ -103,6 +103,7 @@ impl Drill<'_> {
             match self.run(&format!("control-{number}"), Plan::Control(history.control_time())) {
                 Ok(control) if control.is_complete() => controls.push(control.trace()),
                 Ok(_) => eprintln!("drill: the control run ended early"),
+                Err(error) if blocked::lack(&self.blocked).is_some() => return Err(error),
                 Err(error) => eprintln!("drill: the control run failed: {error:#}"),
             }
             interrupt_check(self.signals)()?;
@@ -117,6 +118,9 @@ impl Drill<'_> {
         std::fs::create_dir(&bot_folder)?;
         let history = run_cluster(self, plan, &bot_folder, view.as_ref());
         blocked::add_new(&mut self.blocked, blocked::of_ended_bot(&bot_folder));
+        if let Some(lack) = blocked::lack(&self.blocked) {
+            bail!("the drill is void. {lack}");
+        }
         history
     }
 }
@@ -173,6 +177,7 @@ fn run_cluster(
     let recorder = Recorder::default();
     let (proxies, mut environment) = open_proxies(args.connect, &*own, &watch.history, &recorder)?;
     environment.set("BOT_DIR", &bot_folder.to_string_lossy());
+    args.isolation.name_keys(&mut environment);
     eprintln!("drill: waiting for the market's first prices");
     own.start_bots(SEED, &mut interrupt_check(signals))?;
     let process = BotProcess::start(

@@ -63,13 +63,18 @@ fn head(outcome: &Outcome) -> String {
     let warnings = outcome.all_warnings().chain(outcome.summary.caveats());
     format!(
         "<p class=\"state {class}\">{state}</p>\n<h1>{}, {}</h1>\n<p class=\"command\"><code>{}</code></p>\n\
-         {}{}{}<dl class=\"totals\">{}</dl>\n",
+         {}{}{}{}<dl class=\"totals\">{}</dl>\n",
         escaped(&outcome.title()),
         with_whole_dates(&outcome.played()),
         escaped(&outcome.command),
         notice("bad", "These are not the figures of a whole run", outcome.problems.iter()),
         notice("late", "Warnings", warnings),
         notice("plain", "Data", outcome.notes.iter()),
+        notice(
+            "plain",
+            "Files",
+            outcome.run_files.as_deref().map(bot_runner::run_files::kept_text).iter()
+        ),
         totals.collect::<String>()
     )
 }

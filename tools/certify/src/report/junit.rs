@@ -12,7 +12,7 @@ pub(super) fn suite(report: &Report) -> String {
     let mut cases = Vec::from_iter(report.verdicts.iter().map(|verdict| case(report, verdict)));
     let has_error = cases.iter().any(|case| matches!(case.status, junit::Status::Error(_)));
     // A reader of the file alone must not take an empty or interrupted run for a good one.
-    if report.status() == Status::Inconclusive && (!has_error || report.shared_files.is_some()) {
+    if report.status() == Status::Inconclusive && (!has_error || report.void_reason.is_some()) {
         cases.push(Case::new("run", junit::Status::Error(report.conclusion())));
     }
     let mut notes = problems::lines(&report.problems);

@@ -38,8 +38,8 @@ pub(crate) struct Report {
     pub(crate) duration: Millis,
     /// The bot's problems.
     pub(crate) problems: Vec<Problem>,
-    /// Why all verdicts are void, if the runs have shared the bot's files.
-    pub(crate) shared_files: Option<String>,
+    /// Why all verdicts are void, if the bot has lacked a server or changed the real files.
+    pub(crate) void_reason: Option<String>,
     /// The folder with what the runs have written.
     pub(crate) run_files: Option<PathBuf>,
 }
@@ -48,7 +48,7 @@ impl Report {
     pub(crate) fn status(&self) -> Status {
         match self.of_drill {
             Some((status, _)) => status,
-            None if self.shared_files.is_some() => Status::Inconclusive,
+            None if self.void_reason.is_some() => Status::Inconclusive,
             None => status(&self.verdicts, self.planned, self.is_strict),
         }
     }
@@ -149,7 +149,7 @@ impl Report {
         if let Some((_, conclusion)) = &self.of_drill {
             return conclusion.clone();
         }
-        if let Some(failure) = &self.shared_files {
+        if let Some(failure) = &self.void_reason {
             return failure.clone();
         }
         let (all, passed) = (count(self.planned, "scenario"), self.count(Outcome::Passed));

@@ -31,7 +31,8 @@ impl<'a> FirstRun<'a> {
     }
 }
 
-/// Returns the run of `calm` that is judged, and the plan for the other scenarios. `None` after a stop.
+/// Returns the run of `calm` that is judged, and the plan for the other scenarios. `None` after a stop, or if the
+/// bot has lacked a server.
 pub(super) fn run<'a>(
     mut plan: Plan<'a>,
     calm: &Scenario,
@@ -143,5 +144,8 @@ fn run_calm(
         run = Some(result);
         Ok(())
     })?;
+    if plan.has_lacked_server() {
+        return Ok(None);
+    }
     run.transpose()
 }

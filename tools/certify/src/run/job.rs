@@ -2,8 +2,9 @@
 
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, PoisonError};
 
+use bot_runner::blocked;
 use bot_runner::problems::Problem;
 use bot_runner::run_files::RunFiles;
 
@@ -36,6 +37,11 @@ impl<'a> Plan<'a> {
     /// Each further seed moves the faults to later requests and times.
     pub(super) fn moment(self) -> usize {
         self.seed.abs_diff(SEED_DEFAULT) as usize
+    }
+
+    /// Whether the bot has lacked a server of this machine, which makes all runs void.
+    pub(super) fn has_lacked_server(self) -> bool {
+        blocked::lack(&self.problems.lock().unwrap_or_else(PoisonError::into_inner)).is_some()
     }
 
     pub(super) fn searching(self, patience_factor: u64) -> Plan<'a> {

@@ -79,6 +79,9 @@ pub(crate) fn run_all(
         run_seed(Plan { seed, ..plan }, scenarios, &mut progress, &mut |verdict| {
             finished(Verdict { seed, ..verdict })
         })?;
+        if plan.has_lacked_server() {
+            break;
+        }
     }
     Ok(())
 }

@@ -83,6 +83,7 @@ impl Setup {
         // Keys of their own keep copies of a bot that share a file from trading in each other's scenario.
         let salt = if options.port.is_some() { "".into() } else { folder.to_string_lossy() };
         venue::bot_keys(&exchange, options.key, &salt, folder, &mut environment)?;
+        options.isolation.name_keys(&mut environment);
         let own_folder = folder.join("bot");
         std::fs::create_dir(&own_folder)?;
         environment.set("BOT_DIR", &own_folder.to_string_lossy());

@@ -13,6 +13,7 @@ mod publish;
 mod record;
 mod refusals;
 pub(crate) mod relay;
+mod sockets;
 mod target;
 
 use std::collections::BTreeSet;
@@ -29,12 +30,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow};
-use bot_runner::folder_view::EXEC_FOLDER_PREFIX;
-use bot_runner::isolation::{BotAccess, IN_CONTAINER, reject_launcher};
+use bot_runner::folder_view::{ViewFlags, plain_command};
+use bot_runner::isolation::{BotAccess, IN_CONTAINER, LocalServer, reject_launcher};
 use bot_runner::key::KeyKind;
 use bot_runner::{blocked, notice, problems};
 use platform::neighbors::{self, Neighbor};
-use platform::{detach, linux, namespaces};
+use platform::{detach, linux};
 use rustix::process::{Pid, Signal, kill_process};
 use tls::trust_files;
 use tokio::net::unix::pipe;
@@ -44,6 +45,7 @@ use self::hosts::{DNS_ADDRESS, Hosts};
 use self::record::Record;
 use self::refusals::Refusals;
 use self::relay::Relay;
+use self::sockets::Sockets;
 pub(crate) use self::target::exported_addresses;
 pub use self::target::{Target, Variables};
 
@@ -52,6 +54,9 @@ pub const NOT_ISOLATED: u8 = 125;
 const NOT_EXECUTABLE: u8 = 126;
 const NOT_FOUND: u8 = 127;
 
+const FOLDER_PREFIX: &str = "outcry-exec-";
+/// In that folder, this one has the sockets that take the place of the hidden ones.
+const SOCKETS_FOLDER: &str = "sockets";
 /// A process that outlives the command by this long gets a notice.
 const BACKGROUND_GRACE: Duration = Duration::from_secs(1);
 /// No proxy is reachable.
@@ -78,6 +83,10 @@ pub struct Bot<'a> {
     pub hidden_variables: &'a [String],
     /// The file for what the bot cannot reach, if another process reports the bot's problems.
     pub blocked_hosts: Option<&'a Path>,
+    /// Only a tested bot has a view of the files.
+    pub view: &'a ViewFlags,
+    /// The servers that a tested bot may lack.
+    pub without: &'a [LocalServer],
 }
 
 /// Replaces this process with the bot. If that fails, it returns the exit status and the reason.
@@ -129,16 +138,6 @@ fn not_isolated(error: io::Error) -> anyhow::Error {
     anyhow!("the bot was not started, because it cannot be isolated: {error}")
 }
 
-/// Joins the namespaces in which a run has its view of the current folder.
-fn join_view(paths: &[PathBuf]) -> io::Result<()> {
-    if paths.is_empty() {
-        return Ok(());
-    }
-    let folder = std::env::current_dir()?;
-    namespaces::join(paths)?;
-    std::env::set_current_dir(folder)
-}
-
 fn isolate(bot: &Bot<'_>, open_target: impl FnOnce(&Path) -> Result<Target>) -> Result<Command> {
     let exit = linux::exit_descriptor(std::process::id()).map_err(not_isolated)?;
     let is_in_container = container::is_the_isolation();
@@ -146,9 +145,16 @@ fn isolate(bot: &Bot<'_>, open_target: impl FnOnce(&Path) -> Result<Target>) -> 
     if !is_in_container {
         reject_launcher(bot.command)?;
     }
+    let daemon_sockets = daemons::find_sockets();
+    let sockets = &if bot.view.is_given() && !is_in_container {
+        Sockets::find(&bot.view.shared(), &daemon_sockets)?
+    } else {
+        Sockets::default()
+    };
     let (relay_exit, while_relay_runs) = io::pipe()?;
     let mut channel = detach::run_detached(move |channel| {
-        if let Err(error) = stay_outside(bot, open_target, is_in_container, &channel, exit) {
+        if let Err(error) = stay_outside(bot, open_target, sockets, is_in_container, &channel, exit)
+        {
             let _ = send(&channel, Err(format!("{error:#}")));
         }
         drop(while_relay_runs);
@@ -156,27 +162,35 @@ fn isolate(bot: &Bot<'_>, open_target: impl FnOnce(&Path) -> Result<Target>) -> 
     let published = bot.access.publish.iter().copied();
     let published = published.filter(|port| !is_in_container || port.outer != port.inner);
     let published = publish::Listeners::open(published)?;
-    let daemon_sockets = daemons::find_sockets();
+    let view = bot.view.enter(bot.command)?;
     let dns_address = if is_in_container {
         container::check()?
     } else {
-        join_view(&bot.access.join).context("cannot enter the run's view of the folder")?;
         enter_namespaces().map(|()| DNS_ADDRESS)?
     };
     let dns_socket = bind_dns(dns_address)?;
     writeln!(channel, "{}", neighbors::own_network_namespace()?)?;
-    let (program, arguments) = bot.command.split_first().context("no command")?;
-    let mut bundles =
-        if is_in_container { BTreeSet::new() } else { files::certifi_bundles(program) };
-    bundles.extend(bot.access.ca_bundle.iter().cloned());
     let line = BufReader::new(&channel).lines().next().context("the relay has failed")??;
     let (folder, variables, addresses) =
         serde_json::from_str::<Result<Setup, String>>(&line)?.map_err(|it| anyhow!(it))?;
-    let mut command = Command::new(program);
+    if let Some(view) = &view {
+        let mut shared = sockets.of_system.clone();
+        shared.push(std::fs::canonicalize(&folder)?);
+        sockets.hide(&view.mount(&shared, &folder.join(SOCKETS_FOLDER))?)?;
+    }
+    let program = bot.command.first().context("no command")?;
+    let mut bundles =
+        if is_in_container { BTreeSet::new() } else { files::certifi_bundles(program) };
+    // The command may start in a copy of the current folder.
+    bundles.extend(bot.access.ca_bundle.iter().flat_map(std::path::absolute));
+    let mut command = match &view {
+        Some(view) => view.command(bot.command)?,
+        None => plain_command(bot.command)?,
+    };
     for name in bot.hidden_variables {
         command.env_remove(name);
     }
-    command.args(arguments).envs(variables);
+    command.envs(variables);
     if let Some(bot_folder) = &bot.access.bot_folder {
         command.current_dir(bot_folder).env("PWD", bot_folder);
     }
@@ -219,6 +233,7 @@ fn isolate(bot: &Bot<'_>, open_target: impl FnOnce(&Path) -> Result<Target>) -> 
 fn stay_outside(
     bot: &Bot<'_>,
     open_target: impl FnOnce(&Path) -> Result<Target>,
+    sockets: &Sockets,
     is_in_container: bool,
     channel: &UnixStream,
     exit: OwnedFd,
@@ -226,8 +241,7 @@ fn stay_outside(
     // No demo is started unless the namespaces are allowed.
     let namespace = BufReader::new(channel).lines().next().context("no namespaces")??;
     // The name marks the bot's processes. On simulated time, its random part can be the same in another container.
-    let folder =
-        platform::temporary::folder(&format!("{EXEC_FOLDER_PREFIX}{}-", std::process::id()));
+    let folder = platform::temporary::folder(&format!("{FOLDER_PREFIX}{}-", std::process::id()));
     let folder = folder.context("cannot make a temporary folder: set TMPDIR")?;
     let target = open_target(folder.path())?;
     let hosts = Hosts::with(&bot.access.extra_host);
@@ -241,7 +255,9 @@ fn stay_outside(
         Members::Namespace(namespace)
     };
     let own_record = folder.path().join("blocked-hosts");
-    let record = Arc::new(Record::open(bot.blocked_hosts.unwrap_or(&own_record))?);
+    let without = bot.blocked_hosts.map(|_| bot.without.to_vec());
+    let record = Arc::new(Record::open(bot.blocked_hosts.unwrap_or(&own_record), without)?);
+    let replacements = sockets.listen(&folder.path().join(SOCKETS_FOLDER))?;
     let lists_problems = bot.blocked_hosts.is_none();
     let earlier_problems = if lists_problems { target.problems() } else { Vec::new() };
     send(
@@ -264,9 +280,11 @@ fn stay_outside(
         let dns_socket = tokio::net::UdpSocket::from_std(dns_socket)?;
         tokio::spawn(hosts.serve_dns(dns_socket, Arc::clone(&record)));
         let refusals = Refusals::spawn(raw_sockets, known_ports, Arc::clone(&record))?;
+        let replacements = replacements.spawn(&record)?;
         relay.spawn(listeners)?;
         pipe::Receiver::from_owned_fd_unchecked(exit)?.readable().await?;
         refusals.record_waiting();
+        replacements.record_waiting(&record);
         record.mark_complete();
         if lists_problems {
             let mut found = blocked::read(&own_record);

@@ -16,8 +16,11 @@ const IPV4_HEADER_BYTES: usize = 20;
 /// It is more than a socket's buffer holds. A background process of the bot may go on trying.
 const WAITING_PACKETS_MAX: usize = 1_000;
 
-/// The beginning of a packet, up to the sender's port.
-type Packet = [u8; IPV4_HEADER_BYTES + 2];
+const TCP_FLAGS_OFFSET: usize = 13;
+const TCP_RESET: u8 = 0x04;
+
+/// The beginning of a packet, up to the flags of TCP.
+type Packet = [u8; IPV4_HEADER_BYTES + TCP_FLAGS_OFFSET + 1];
 
 /// Call it in the namespaces. Some sandboxes allow no routes or raw sockets, and only names are then reported.
 pub(super) fn open_sockets() -> Vec<OwnedFd> {
@@ -52,7 +55,7 @@ impl Refusals {
             let socket = tokio::net::UdpSocket::from_std(socket.try_clone()?)?;
             let refusals = Arc::clone(&refusals);
             tokio::spawn(async move {
-                let mut packet = Packet::default();
+                let mut packet: Packet = [0; _];
                 while let Ok((_, sender)) = socket.recv_from(&mut packet).await {
                     refusals.add(sender.ip(), packet);
                 }
@@ -63,7 +66,7 @@ impl Refusals {
 
     /// Records all refusals that the bot has got so far.
     pub(super) fn record_waiting(&self) {
-        let mut packet = Packet::default();
+        let mut packet: Packet = [0; _];
         for socket in &self.sockets {
             for _ in 0..WAITING_PACKETS_MAX {
                 let Ok((_, sender)) = socket.recv_from(&mut packet) else { break };
@@ -76,10 +79,13 @@ impl Refusals {
         // A TCP header begins with the sender's port.
         let header = if sender.is_ipv4() { IPV4_HEADER_BYTES } else { 0 };
         let port = u16::from_be_bytes([packet[header], packet[header + 1]]);
-        if !sender.is_loopback() {
-            self.record.add(&SocketAddr::new(sender, port).to_string());
-        } else if !self.known_ports.contains(&port) {
-            self.record.add(&format!("localhost:{port}"));
+        if sender.is_loopback() && self.known_ports.contains(&port) {
+            return;
+        }
+        if packet[header + TCP_FLAGS_OFFSET] & TCP_RESET == 0 {
+            self.record.add_accepted(SocketAddr::new(sender, port));
+        } else {
+            self.record.add_refused(SocketAddr::new(sender, port));
         }
     }
 }

@@ -15,6 +15,8 @@ use super::results::Results;
 const OUTPUTS: [&str; 4] = ["report", "json", "csv", "data"];
 /// The arguments that need a connection to the host.
 const NETWORKED: [&str; 2] = ["forward", "publish"];
+/// It names a path that the bot may change.
+const SHARED: &str = "share";
 /// It names a file of the image.
 const PATH_IN_IMAGE: &str = "ca_bundle";
 
@@ -65,6 +67,8 @@ impl Arguments {
         for value in values {
             let value: OsString = if OUTPUTS.contains(&id) && value != "-" {
                 results.add(value.as_ref(), id == "data")?.into()
+            } else if id == SHARED {
+                self.shared(value.as_ref())?.into()
             } else if is_input {
                 self.input(value.as_ref())?.into()
             } else {
@@ -79,6 +83,17 @@ impl Arguments {
             }
         }
         Ok(())
+    }
+
+    /// Returns the path in the container. Only the current folder is mounted there for writing.
+    fn shared(&mut self, path: &Path) -> Result<PathBuf> {
+        let inside = self.input(path)?;
+        ensure!(
+            inside.is_relative(),
+            "--share {}: with --image it must be in the current folder: mount it with --volume",
+            path.display()
+        );
+        Ok(inside)
     }
 
     /// Returns the input's path in the container. Its name stays, because that may tell its symbol.

@@ -8,16 +8,16 @@ use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
 use anyhow::{Context, Result, ensure};
+use bot_runner::run_files;
 use cli_support::report_file::check_writable;
 use tempfile::TempDir;
 
 pub(super) const TEMPORARY_FOLDER: &str = "/tmp";
 pub(super) const SHARED_FOLDER: &str = "/outcry/results";
 const RESULT_PREFIX: &str = "outcry-result-";
-/// `certify` keeps the folders of failed runs in one with this prefix. It gets the same path on the host.
-const KEPT_PREFIX: &str = "outcry-certify-";
-/// The same for the output of a bot that has crashed.
-const LOG_PREFIX: &str = "outcry-bot-";
+/// These get the same path on the host: the folders of `certify`'s failed runs, the output of a bot that has crashed,
+/// and the files that a bot has written.
+const KEPT_PREFIXES: [&str; 3] = ["outcry-certify-", "outcry-bot-", run_files::FOLDER_PREFIX];
 
 /// The permissions of copied folders and files.
 type Modes = (u32, u32);
@@ -73,7 +73,7 @@ impl Results {
         self.folder.disable_cleanup(true);
         for (name, source) in entries(&self.shared_folder())? {
             let wanted = self.wanted.iter().find(|(known, _)| *known == name);
-            let is_kept = name.starts_with(KEPT_PREFIX) || name.starts_with(LOG_PREFIX);
+            let is_kept = KEPT_PREFIXES.iter().any(|prefix| name.starts_with(prefix));
             let kept = is_kept.then(|| Path::new(TEMPORARY_FOLDER).join(&name));
             let kind = fs::symlink_metadata(&source)?;
             let (target, copied) = match (wanted, &kept) {
@@ -100,7 +100,7 @@ impl Results {
 /// The container's part, after its command has ended.
 pub fn hand_over() -> Result<()> {
     for (name, source) in entries(TEMPORARY_FOLDER.as_ref())? {
-        if [RESULT_PREFIX, KEPT_PREFIX, LOG_PREFIX].iter().any(|prefix| name.starts_with(prefix)) {
+        if KEPT_PREFIXES.iter().chain(&[RESULT_PREFIX]).any(|prefix| name.starts_with(prefix)) {
             copy(&source, &Path::new(SHARED_FOLDER).join(name), FOR_EVERYBODY)
                 .with_context(|| format!("cannot bring {} to the host", source.display()))?;
         }

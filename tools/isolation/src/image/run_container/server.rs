@@ -9,7 +9,7 @@ use std::process::{Child, Command};
 use std::{fs, thread};
 
 use anyhow::{Context, Result};
-use bot_runner::notice;
+use bot_runner::{notice, run_files};
 use platform::detach::{receive_descriptor, send_descriptor};
 use rustix::io::{FdFlags, fcntl_setfd};
 use rustix::process::{Pid, Signal, kill_process_group};
@@ -21,7 +21,8 @@ use crate::exec::relay;
 use crate::image::results::TEMPORARY_FOLDER;
 
 /// The prefixes of the folders in which `certify` and a comparison keep the files of their runs.
-const FOLDERS_OF_RUNS: [&str; 2] = ["outcry-certify-", "outcry-backtests-"];
+const FOLDERS_OF_RUNS: [&str; 3] =
+    ["outcry-certify-", "outcry-backtests-", run_files::FOLDER_PREFIX];
 
 pub fn serve(number: u32) -> Result<()> {
     link_folders_of_runs().context("the image needs a folder /tmp that its user can write to")?;
