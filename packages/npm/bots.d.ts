@@ -17,6 +17,8 @@ export declare class Bot {
     started(): Promise<void>;
     /** What its isolation has kept it from, and the next step. */
     isolationProblem(): string | undefined;
-    /** Also prints `isolationProblem`, because a test may pass although a part of the bot did not work. */
+    /** Says, only once, that it has lacked a server of this machine. Its test has then proved nothing. */
+    takeLack(): string | undefined;
+    /** Also prints blocked hosts, because a test may pass although a part of the bot did not work. */
     stop(): Promise<void>;
 }

@@ -14,6 +14,7 @@ export class Bot {
   #closed;
   #isolation;
   #isStopped = false;
+  #isLackReported = false;
   #kill = () => this.#signal('SIGKILL');
   /** The end of what it has printed. */
   output = '';
@@ -50,11 +51,18 @@ export class Bot {
     if (this.process.exitCode === NOT_ISOLATED) {
       return `\`${this.command}\` could not be isolated: remove the cause that it printed, or ${WAY_OUT}`;
     }
-    const unreachable = this.#isolation.unreachable();
+    const unreachable = this.#isolation.lack() ?? this.#isolation.unreachable();
     return unreachable && `\`${this.command}\` ${unreachable}`;
   }
 
-  /** Also prints `isolationProblem`, because a test may pass although a part of the bot did not work. */
+  /** Says, only once, that it has lacked a server of this machine. Its test has then proved nothing. */
+  takeLack() {
+    const lack = this.#isLackReported ? undefined : this.#isolation?.lack();
+    if (lack) this.#isLackReported = true;
+    return lack && `\`${this.command}\` ${lack}`;
+  }
+
+  /** Also prints blocked hosts, because a test may pass although a part of the bot did not work. */
   async stop() {
     if (this.#isStopped) return;
     this.#isStopped = true;
@@ -66,7 +74,7 @@ export class Bot {
     process.off('exit', this.#kill);
     this.#isolation?.close();
     const problem = this.isolationProblem();
-    if (problem) console.warn(problem);
+    if (problem && !this.#isolation?.lack()) console.warn(problem);
   }
 
   /** @param {NodeJS.Signals} signal */

@@ -58,15 +58,20 @@ export declare class Exchange extends Trader {
     /**
      * Starts a process with `environment`. It is stopped with the test, and a failed test shows its output.
      * It is isolated: Binance's URLs lead to the exchange, and nothing else is reachable but the local TCP ports in
-     * `forward`. `isolate` is `false` to leave it this machine's network, or a list of flags of `outcry exec`.
+     * `forward`. It changes no real file but `BOT_DIR` and the paths in `share`, which may be sockets. The test fails if
+     * it tries another server of this machine, unless `without` names that port or socket.
+     * `isolate` is `false` to leave it this machine's network and files, or a list of flags of `outcry exec`.
      * @param {string[]} command
      * @param {{ env?: Record<string, string>, cwd?: string, forward?: number | number[],
+     *   share?: string | string[], without?: number | string | (number | string)[],
      *   isolate?: boolean | string[] }} [options]
      */
     startBot(command: string[], options?: {
         env?: Record<string, string>;
         cwd?: string;
         forward?: number | number[];
+        share?: string | string[];
+        without?: number | string | (number | string)[];
         isolate?: boolean | string[];
     }): Promise<import("node:child_process").ChildProcess>;
     /**
@@ -269,6 +274,7 @@ export declare class Exchange extends Trader {
     _hasFailedBot(): boolean;
     /** Keeps the data folder of a failed test, and returns its report. */
     _fail(): Promise<string>;
+    _rejectLacks(): void;
     /** Prevents a second failure in a test that has already failed. */
     _dismissFaults(): void;
     _removeFaults(): Promise<void>;

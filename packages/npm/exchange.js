@@ -1,14 +1,17 @@
 // One test's handle on the exchange.
 
+import { mkdirSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { inspect } from 'node:util';
 
 import { decimal, positive, short, text } from './amounts.js';
+import { BotFiles } from './bot-files.js';
 import { Bot } from './bots.js';
 import { NO_CLUSTER } from './cluster.js';
 import { Refused, ignore } from './connection.js';
 import { Fault, ruleOf } from './faults.js';
-import { Isolation, WAY_OUT } from './isolation.js';
+import { accessFlags, Isolation, WAY_OUT } from './isolation.js';
 import { Market } from './market.js';
 import { FILTER_TYPES, LENDING_TERMS, VOLATILITY_AUCTION_SECONDS, apiSymbol, checkNames } from './names.js';
 import * as report from './report.js';
@@ -32,6 +35,8 @@ export class Exchange extends Trader {
   _faults = [];
   /** @type {Bot[]} */
   _bots = [];
+  /** @type {Promise<BotFiles> | undefined} */
+  #botFiles;
   /** @type {string[]} */
   _beforeRestarts = [];
   /** @type {string[] | undefined} */
@@ -103,20 +108,34 @@ export class Exchange extends Trader {
   /**
    * Starts a process with `environment`. It is stopped with the test, and a failed test shows its output.
    * It is isolated: Binance's URLs lead to the exchange, and nothing else is reachable but the local TCP ports in
-   * `forward`. `isolate` is `false` to leave it this machine's network, or a list of flags of `outcry exec`.
+   * `forward`. It changes no real file but `BOT_DIR` and the paths in `share`, which may be sockets. The test fails if
+   * it tries another server of this machine, unless `without` names that port or socket.
+   * `isolate` is `false` to leave it this machine's network and files, or a list of flags of `outcry exec`.
    * @param {string[]} command
    * @param {{ env?: Record<string, string>, cwd?: string, forward?: number | number[],
+   *   share?: string | string[], without?: number | string | (number | string)[],
    *   isolate?: boolean | string[] }} [options]
    */
   async startBot(command, options = {}) {
-    checkNames('startBot()', options, ['env', 'cwd', 'forward', 'isolate']);
+    checkNames('startBot()', options, ['env', 'cwd', 'forward', 'share', 'without', 'isolate']);
     if (!Array.isArray(command) || command.length === 0) {
       throw new TypeError("pass the command as an array, as in ['node', 'bot.js']");
     }
-    const { env, cwd, forward = [], isolate } = options;
-    const isolation = isolate === false ? undefined : await this.#isolation(isolate, [forward].flat());
+    const { env, cwd, forward = [], share = [], without = [], isolate } = options;
+    /** @type {Record<string, string>} */
+    const variables = { ...this.environment, ...env };
+    let isolation;
+    if (isolate !== false) {
+      const flags = [...this.#networkFlags(isolate, [forward].flat()), ...accessFlags([share].flat(), [without].flat())];
+      const files = await this.#openBotFiles();
+      variables.BOT_DIR ??= files.botDir;
+      const botDir = resolve(cwd ?? '', variables.BOT_DIR);
+      mkdirSync(botDir, { recursive: true });
+      flags.push(...files.flags, ...accessFlags([botDir], []));
+      isolation = new Isolation(this.server._program(), this.environment, flags);
+    }
     try {
-      const bot = new Bot(command, { ...this.environment, ...env }, cwd, isolation);
+      const bot = new Bot(command, variables, cwd, isolation);
       await bot.started();
       this._bots.push(bot);
       return bot.process;
@@ -126,11 +145,21 @@ export class Exchange extends Trader {
     }
   }
 
+  async #openBotFiles() {
+    this.#botFiles ??= BotFiles.open(this.server._program());
+    try {
+      return await this.#botFiles;
+    } catch (error) {
+      this.#botFiles = undefined;
+      throw new Error(`${/** @type {Error} */ (error).message}; or ${WAY_OUT}`);
+    }
+  }
+
   /**
    * @param {true | string[] | undefined} isolate
    * @param {number[]} ports
    */
-  async #isolation(isolate, ports) {
+  #networkFlags(isolate, ports) {
     if (!ports.every((port) => Number.isInteger(port) && port > 0 && port < 2 ** 16)) {
       throw new TypeError('`forward` takes TCP ports of localhost, as in forward: [5432]');
     }
@@ -139,11 +168,10 @@ export class Exchange extends Trader {
         `the ITCH feed does not reach an isolated bot: pass isolate: true if it needs no feed, or ${WAY_OUT}`,
       );
     }
-    await Isolation.check(this.server._program());
     // A test may give its bot the server's own address in place of its lane.
     const ownPorts = this._lane ? [new URL(this.server.http).port] : [];
     const flags = [...ownPorts, ...ports].map((port) => `--forward=${port}`);
-    return new Isolation(this.server._program(), this.environment, flags.concat(Array.isArray(isolate) ? isolate : []));
+    return flags.concat(Array.isArray(isolate) ? isolate : []);
   }
 
   /**
@@ -634,7 +662,26 @@ export class Exchange extends Trader {
   async _fail() {
     this._dismissFaults();
     const folder = this.server.keepData();
-    return (await this.report()) + (folder ? `\nthe data folder is kept: ${folder}` : '');
+    const lines = [await this.report(), await (await this.#botFiles)?.keep()];
+    if (folder) lines.push(`the data folder is kept: ${folder}`);
+    // The report has named them.
+    this.#takeLacks();
+    return lines.filter(Boolean).join('\n');
+  }
+
+  #takeLacks() {
+    return this._bots.flatMap((bot) => bot.takeLack() ?? []);
+  }
+
+  _rejectLacks() {
+    const lacks = this.#takeLacks();
+    if (lacks.length > 0) throw new Error(lacks.join('\n'));
+  }
+
+  async #closeBotFiles() {
+    const files = await this.#botFiles;
+    this.#botFiles = undefined;
+    await files?.close();
   }
 
   /** Prevents a second failure in a test that has already failed. */
@@ -670,6 +717,8 @@ export class Exchange extends Trader {
     await runAll([
       () => this._stopBots(),
       () => this.server._restoreNodes(),
+      () => this._rejectLacks(),
+      () => this.#closeBotFiles(),
       () => this._removeFaults(),
       ...this.#clients.map((client) => () => client.close()),
       () => this.#keepActivity(),

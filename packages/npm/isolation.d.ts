@@ -7,11 +7,6 @@ export type Variables = Record<string, string | undefined>;
 export declare class Isolation {
     #private;
     /**
-     * Throws if no bot can be isolated here.
-     * @param {string} program `outcry`
-     */
-    static check(program: string): Promise<void>;
-    /**
      * @param {string} program `outcry`
      * @param {{ BASE_HTTP: string, BASE_WS: string }} environment
      * @param {string[]} flags further ones of `outcry exec`
@@ -33,6 +28,14 @@ export declare class Isolation {
     };
     /** Names the hosts that the bot has tried in vain, and the next step. */
     unreachable(): string | undefined;
+    /** Names the servers of this machine that the bot has tried in vain, and the next step. */
+    lack(): string | undefined;
     /** Call it when the bot's output is closed: all attempts are written then. `unreachable()` stays available. */
     close(): void;
 }
+/**
+ * The flags of `outcry exec` for these options of `startBot`. The bot may have another working folder.
+ * @param {string[]} share
+ * @param {(number | string)[]} without
+ */
+export declare function accessFlags(share: string[], without: (number | string)[]): string[];

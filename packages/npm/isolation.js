@@ -1,16 +1,16 @@
 // Runs a bot under `outcry exec`, where it reaches only its exchange, and reads which other hosts it has tried.
 
-import { execFile } from 'node:child_process';
 import { accessSync, constants, existsSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join, resolve, sep } from 'node:path';
-import { promisify } from 'node:util';
 
 export const WAY_OUT = 'pass isolate: false, with which the bot can reach real venues';
 /** The exit status of `outcry exec` if it has not started the bot. */
 export const NOT_ISOLATED = 125;
-const CHECK_MS_MAX = 30_000;
 const HOSTS_SHOWN = 20;
+/** These begin the lines of its record that say that a server is in use outside, or has become the bot's own. */
+const IN_USE = 'in-use ';
+const OWN = 'own ';
 
 /** @typedef {Record<string, string | undefined>} Variables */
 
@@ -19,22 +19,9 @@ export class Isolation {
   #folder = mkdtempSync(join(tmpdir(), 'outcry-bot-hosts-'));
   #record = join(this.#folder, 'blocked-hosts');
   /** @type {string[]} */
-  #hosts = [];
+  #lines = [];
   #urls;
   #exec;
-
-  /**
-   * Throws if no bot can be isolated here.
-   * @param {string} program `outcry`
-   */
-  static async check(program) {
-    try {
-      await promisify(execFile)(program, ['exec', '--check'], { timeout: CHECK_MS_MAX });
-    } catch (error) {
-      const { stderr, message } = /** @type {Error & { stderr?: string }} */ (error);
-      throw new Error(`${(stderr || message).trim().replace(/^outcry: /, '')}; or ${WAY_OUT}`);
-    }
-  }
 
   /**
    * @param {string} program `outcry`
@@ -65,7 +52,8 @@ export class Isolation {
 
   /** Names the hosts that the bot has tried in vain, and the next step. */
   unreachable() {
-    const hosts = this.#readHosts();
+    const attempts = this.#readLines().filter((line) => !line.startsWith(IN_USE) && !line.startsWith(OWN));
+    const hosts = [...new Set(attempts)].sort();
     if (hosts.length === 0) return undefined;
     const more = hosts.length > HOSTS_SHOWN ? ` and ${hosts.length - HOSTS_SHOWN} more` : '';
     return (
@@ -74,18 +62,52 @@ export class Isolation {
     );
   }
 
-  #readHosts() {
-    if (existsSync(this.#record)) {
-      this.#hosts = [...new Set(readFileSync(this.#record, 'utf8').split('\n'))].filter(Boolean).sort();
+  /** Names the servers of this machine that the bot has tried in vain, and the next step. */
+  lack() {
+    /** @type {Set<string>} */
+    const servers = new Set();
+    for (const line of this.#readLines()) {
+      if (line.startsWith(IN_USE)) servers.add(line.slice(IN_USE.length));
+      else if (line.startsWith(OWN)) servers.delete(line.slice(OWN.length));
     }
-    return this.#hosts;
+    return [...servers].sort().map(lackText).join('; it ') || undefined;
+  }
+
+  #readLines() {
+    if (existsSync(this.#record)) this.#lines = readFileSync(this.#record, 'utf8').split('\n').filter(Boolean);
+    return this.#lines;
   }
 
   /** Call it when the bot's output is closed: all attempts are written then. `unreachable()` stays available. */
   close() {
-    this.#readHosts();
+    this.#readLines();
     rmSync(this.#folder, { recursive: true, force: true });
   }
+}
+
+/**
+ * The flags of `outcry exec` for these options of `startBot`. The bot may have another working folder.
+ * @param {string[]} share
+ * @param {(number | string)[]} without
+ */
+export function accessFlags(share, without) {
+  const missing = share.find((path) => !existsSync(path));
+  if (missing !== undefined) {
+    throw new Error(`\`share\` names ${missing}, which does not exist: make it first, or share its folder`);
+  }
+  return [
+    ...share.map((path) => `--share=${resolve(path)}`),
+    ...without.map((server) => `--without=${typeof server === 'number' ? server : resolve(server)}`),
+  ];
+}
+
+/** @param {string} server */
+function lackText(server) {
+  const [option, value] = server.startsWith('/') ? ['share', `'${server}'`] : ['forward', server.split(':').at(-1)];
+  return (
+    `could not reach ${server}, which is in use on this machine: pass ${option}: [${value}] to startBot() ` +
+    `to share it, or without: [${value}] to test the bot without it`
+  );
 }
 
 /**

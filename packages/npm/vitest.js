@@ -83,6 +83,7 @@ async function finish(exchange, task) {
   let hasFailed = state === 'fail';
   if (hasFailed || state === 'skip') exchange._dismissFaults();
   try {
+    if (!hasFailed) exchange._rejectLacks();
     await exchange._removeFaults();
   } catch (error) {
     hasFailed = true;

@@ -1,7 +1,10 @@
 // Tests of the isolation of `startBot`. They need Linux.
 
 import { once } from 'node:events';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 
 import { afterEach, expect, onTestFinished, vi } from 'vitest';
 
@@ -11,6 +14,9 @@ const TRIES_A_PORT = `
   const connection = require('node:net').connect(Number(process.argv[1]), '127.0.0.1');
   connection.on('connect', () => process.exit(0)).on('error', () => process.exit(7));`;
 const REFUSED = 7;
+const COUNTS = `
+  fs.appendFileSync(process.argv[1], 'x');
+  process.exit(fs.statSync(process.argv[1]).size);`;
 
 afterEach(() => {
   vi.unstubAllEnvs();
@@ -38,9 +44,26 @@ async function close(exchange) {
   return warn.mock.calls.join('\n');
 }
 
-test('a bot reaches no other server', async ({ exchange }) => {
+test('a bot reaches no other server, and its test fails', async ({ exchange }) => {
   const port = await otherPort();
   for (const options of [{}, { isolate: true }]) expect(await run(exchange, TRIES_A_PORT, port, options)).toBe(REFUSED);
+  await expect(exchange.close()).rejects.toThrow(new RegExp(`forward: \\[${port}\\].*without: \\[${port}\\]`));
+});
+
+test('a restarted bot finds its files, and only shared ones are real', async ({ exchange }) => {
+  const cwd = mkdtempSync(join(tmpdir(), 'bot-'));
+  onTestFinished(() => rmSync(cwd, { recursive: true }));
+  for (const name of ['private', 'shared']) writeFileSync(join(cwd, name), '');
+  const options = { cwd, share: join(cwd, 'shared') };
+  for (const name of ['private', 'shared']) {
+    for (const starts of [1, 2]) expect(await run(exchange, COUNTS, name, options)).toBe(starts);
+  }
+  expect(['private', 'shared'].map((name) => readFileSync(join(cwd, name), 'utf8'))).toEqual(['', 'xx']);
+});
+
+test('a test may go on without a server', async ({ exchange }) => {
+  const port = await otherPort();
+  expect(await run(exchange, TRIES_A_PORT, port, { without: port })).toBe(REFUSED);
   expect(await close(exchange)).toMatch(new RegExp(`could not reach localhost:${port}, .*forward: \\[PORT\\]`));
 });
 

@@ -1,8 +1,11 @@
 """Tests of the isolation of `start_bot`. They need Linux."""
 
 import os
+import shutil
 import socket
 import sys
+import tempfile
+from pathlib import Path
 
 import pytest
 
@@ -12,6 +15,14 @@ TRIES_A_PORT = """
 import socket, sys
 with socket.socket() as connection:
     print("connected" if connection.connect_ex(("127.0.0.1", int(sys.argv[1]))) == 0 else "refused")
+"""
+TRIES_A_SOCKET = "import socket, sys; socket.socket(socket.AF_UNIX).connect(sys.argv[1])"
+COUNTS = """
+import os, sys
+for path in sys.argv[1:]:
+    with open(os.path.expandvars(path), "a") as file:
+        file.write("x")
+        print(file.tell())
 """
 GOES_ON_WITHOUT_A_HOST = """
 import contextlib, socket
@@ -55,8 +66,14 @@ def run(exchange, source, *arguments, **options):
 
 
 @pytest.mark.parametrize("options", [{}, {"isolate": True}])
-def test_a_bot_reaches_no_other_server(exchange, port, options):
+def test_a_bot_reaches_no_other_server_and_its_test_fails(exchange, port, options):
     assert "refused" in run(exchange, TRIES_A_PORT, port, **options)
+    with pytest.raises(AssertionError, match=rf"localhost:{port}, .*forward=\[{port}\].*without=\[{port}\]"):
+        exchange.close()
+
+
+def test_a_test_may_go_on_without_a_server(exchange, port):
+    assert "refused" in run(exchange, TRIES_A_PORT, port, without=port)
     with pytest.warns(UserWarning, match=rf"could not reach localhost:{port}, .*forward=\[PORT\]"):
         exchange.close()
 
@@ -66,6 +83,41 @@ def test_a_forwarded_port_and_the_way_out_reach_a_local_server(exchange, port):
         assert "connected" in run(exchange, TRIES_A_PORT, port, **options), options
     with pytest.raises(ValueError, match=r"forward=\[5432\]"):
         exchange.start_bot(["true"], forward="5432")
+
+
+def test_a_socket_is_hidden_unless_it_is_shared(exchange):
+    with tempfile.TemporaryDirectory(dir="/tmp") as folder:
+        path = f"{folder}/db"
+        with socket.create_server(path, family=socket.AF_UNIX) as server:
+            server.setblocking(False)
+            run(exchange, TRIES_A_SOCKET, path)
+            with pytest.raises(BlockingIOError):
+                server.accept()
+            run(exchange, TRIES_A_SOCKET, path, share=path)
+            server.accept()[0].close()
+            with pytest.raises(AssertionError, match=rf"share=\['{path}'\]"):
+                exchange.close()
+
+
+def test_a_restarted_bot_finds_its_files_and_only_tmp_path_is_real(exchange, tmp_path, tmp_path_factory):
+    folder = tmp_path_factory.mktemp("bot")
+    (folder / "count").write_text("x")
+    for starts in [1, 2]:
+        printed = run(exchange, COUNTS, "count", "$BOT_DIR/count", tmp_path / "count", cwd=folder)
+        assert printed == [str(1 + starts), str(starts), str(starts)]
+    assert [(folder / "count").read_text(), (tmp_path / "count").read_text()] == ["x", "xx"]
+
+
+@pytest.mark.parametrize("has_failed", [False, True])
+def test_only_a_failed_test_keeps_what_its_bot_wrote(exchange, tmp_path_factory, has_failed):
+    run(exchange, COUNTS, "count", cwd=tmp_path_factory.mktemp("bot"))
+    kept = Path(exchange._bot_files.bot_dir).parent
+    if has_failed:
+        assert f"count) is in {kept}" in exchange._bot_files.keep()
+    exchange.close()
+    assert [file.read_text() for file in kept.rglob("count")] == (["x"] if has_failed else [])
+    assert kept.exists() == has_failed
+    shutil.rmtree(kept, ignore_errors=True)
 
 
 def test_the_result_names_a_host_that_the_bot_went_on_without(exchange):

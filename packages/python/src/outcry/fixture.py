@@ -12,6 +12,7 @@ from typing import Any
 import pytest
 
 from outcry.testing import Exchange, Running, Server
+from outcry.testing.bot_files import test_folders
 
 _EXCHANGE = pytest.StashKey[Exchange]()
 
@@ -44,18 +45,23 @@ def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line("markers", f"outcry({options}): options of the fixture `exchange`")
 
 
-@pytest.hookimpl(tryfirst=True)
-def pytest_fixture_setup(fixturedef: Any, request: pytest.FixtureRequest) -> None:
-    """A fixture that uses the server keeps its market for as long as that fixture lives."""
+@pytest.hookimpl(hookwrapper=True)
+def pytest_fixture_setup(fixturedef: Any, request: pytest.FixtureRequest) -> Generator[None, Any, None]:
+    """A fixture that uses the server keeps its market for as long as that fixture lives. Bots share `tmp_path`."""
     if "exchange_server" in fixturedef.argnames and fixturedef.argname != "exchange_server":
         server = request.getfixturevalue("exchange_server")
         if isinstance(server, Running):
             request.addfinalizer(server._acquire())
+    outcome = yield
+    if fixturedef.argname == "tmp_path" and outcome.excinfo is None:
+        folder = outcome.get_result()
+        test_folders.append(folder)
+        request.addfinalizer(lambda: test_folders.remove(folder))
 
 
 @pytest.hookimpl(hookwrapper=True)
 def pytest_runtest_call(item: pytest.Item) -> Generator[None, Any, None]:
-    """A test keeps the market too, and fails if a rule without a `with` block never hit."""
+    """A test keeps the market too, and fails if a rule without a `with` block never hit, or a bot lacked a server."""
     __tracebackhide__ = True
     server = getattr(item, "funcargs", {}).get("exchange_server")
     release = server._acquire() if isinstance(server, Running) else None
@@ -66,6 +72,7 @@ def pytest_runtest_call(item: pytest.Item) -> Generator[None, Any, None]:
     if outcome.excinfo is None and hasattr(outcome, "force_exception"):
         try:
             if exchange := item.stash.get(_EXCHANGE, None):
+                exchange._reject_lacks()
                 exchange._remove_faults()
         except (Exception, pytest.fail.Exception) as error:
             outcome.force_exception(error)

@@ -31,6 +31,7 @@ class Bot:
         self._isolation = isolation
         self._output = tempfile.TemporaryFile()
         self._final_output = ""
+        self._is_lack_reported = False
         env = {**os.environ, "PYTHONUNBUFFERED": "1", **env}
         try:
             if isolation:
@@ -57,11 +58,17 @@ class Bot:
             return None
         if self.process.poll() == NOT_ISOLATED:
             return f"`{self.command}` could not be isolated: remove the cause that it printed, or {WAY_OUT}"
-        unreachable = self._isolation.unreachable()
+        unreachable = self._isolation.lack() or self._isolation.unreachable()
         return unreachable and f"`{self.command}` {unreachable}"
 
+    def take_lack(self) -> str | None:
+        """Says, only once, that it has lacked a server of this machine. Its test has then proved nothing."""
+        lack = None if self._is_lack_reported or not self._isolation else self._isolation.lack()
+        self._is_lack_reported |= lack is not None
+        return lack and f"`{self.command}` {lack}"
+
     def stop(self) -> None:
-        """Also warns of `isolation_problem`, because a test may pass although a part of the bot did not work."""
+        """Also warns of blocked hosts, because a test may pass although a part of the bot did not work."""
         if self._output.closed:
             return
         # macOS denies a signal to a group whose processes have all exited.
@@ -72,7 +79,8 @@ class Bot:
             os.killpg(self.process.pid, signal.SIGKILL)
         self.process.wait()
         self._close()
-        if problem := self.isolation_problem():
+        has_lack = self._isolation and self._isolation.lack()
+        if not has_lack and (problem := self.isolation_problem()):
             warnings.warn(problem, stacklevel=1)
 
     def _close(self) -> None:

@@ -24,11 +24,12 @@ from outcry.testing import waiting
 from outcry.testing.account import FUNDS, Account
 from outcry.testing.admin_client import AdminClient
 from outcry.testing.amounts import Number, positive, text
+from outcry.testing.bot_files import BotFiles, test_folders
 from outcry.testing.bots import Bot
 from outcry.testing.cluster import Cluster
 from outcry.testing.connection import Connection, Refused, escaped
 from outcry.testing.faults import Fault, Hit, report_lines, rule_of
-from outcry.testing.isolation import WAY_OUT, Isolation
+from outcry.testing.isolation import WAY_OUT, AnyPath, Isolation, access_flags
 from outcry.testing.lane import Lane, NodeUrls
 from outcry.testing.market import Market
 from outcry.testing.names import FILTER_FIELDS, VOLATILITY_AUCTION_SECONDS, api_symbol, check_names
@@ -62,6 +63,7 @@ class Exchange(Trader):
         self.others = others
         self._faults: list[Fault] = []
         self._bots: list[Bot] = []
+        self._bot_files: BotFiles | None = None
         self._undo: dict[str, dict[str, Any]] = {}
         self._moved_contracts: set[str] = set()
         self._cleanup = contextlib.ExitStack()
@@ -122,12 +124,16 @@ class Exchange(Trader):
         env: Mapping[str, str] | None = None,
         cwd: str | os.PathLike[str] | None = None,
         forward: int | Sequence[int] = (),
+        share: AnyPath | Sequence[AnyPath] = (),
+        without: int | AnyPath | Sequence[int | AnyPath] = (),
         isolate: bool | Sequence[str] | None = None,
     ) -> subprocess.Popen[bytes]:
         """Starts a process with `environment`. It is stopped with the test, and a failed test shows its output.
 
         It is isolated: Binance's URLs lead to the exchange, and nothing else is reachable but the local TCP ports in
-        `forward`. `isolate` is `False` to leave it this machine's network, or a list of flags of `outcry exec`.
+        `forward`. It changes no real file but `tmp_path`, `BOT_DIR` and the paths in `share`, which may be sockets.
+        The test fails if it tries another server of this machine, unless `without` names that port or socket.
+        `isolate` is `False` to leave it this machine's network and files, or a list of flags of `outcry exec`.
         """
         if isinstance(command, str):
             raise TypeError(f"pass the command as a list: {shlex.split(command)}")
@@ -135,11 +141,28 @@ class Exchange(Trader):
             raise ValueError('the command is empty: pass a list such as [sys.executable, "bot.py"]')
         words = [os.fspath(word) for word in command]
         ports = [forward] if isinstance(forward, int) else list(forward)
-        isolation = None if isolate is False else self._isolation(isolate, ports)
-        self._bots.append(Bot(words, {**self.environment, **(env or {})}, cwd, isolation))
+        variables = {**self.environment, **(env or {})}
+        isolation = None
+        if isolate is not False:
+            flags = [*self._network_flags(isolate, ports), *access_flags(share, without)]
+            files = self._open_bot_files()
+            bot_dir = Path(cwd or "", variables.setdefault("BOT_DIR", files.bot_dir)).absolute()
+            bot_dir.mkdir(parents=True, exist_ok=True)
+            flags += [*files.flags, *access_flags([bot_dir, *filter(Path.exists, test_folders)], ())]
+            isolation = Isolation(self.server._program(), self.environment, flags)
+        self._bots.append(Bot(words, variables, cwd, isolation))
         return self._bots[-1].process
 
-    def _isolation(self, isolate: bool | Sequence[str] | None, ports: Sequence[int]) -> Isolation:
+    def _open_bot_files(self) -> BotFiles:
+        if self._bot_files is None:
+            try:
+                self._bot_files = BotFiles(self.server._program())
+            except RuntimeError as error:
+                raise RuntimeError(f"{error}; or {WAY_OUT}") from None
+            self._cleanup.callback(self._bot_files.close)
+        return self._bot_files
+
+    def _network_flags(self, isolate: bool | Sequence[str] | None, ports: Sequence[int]) -> list[str]:
         if not all(isinstance(port, int) and 0 < port < 2**16 for port in ports):
             raise ValueError("`forward` takes TCP ports of localhost, as in forward=[5432]")
         if isolate is None and self.server._extras.itch:
@@ -150,7 +173,7 @@ class Exchange(Trader):
         own_ports = [urlsplit(self.server.http).port] if self._lane else []
         flags = [f"--forward={port}" for port in [*own_ports, *ports]]
         flags += isolate if isinstance(isolate, Sequence) else []
-        return Isolation(self.server._program(), self.environment, flags)
+        return flags
 
     def wait_for(self, condition: Callable[[], T], timeout: float = 10) -> T:
         """Calls `condition` until its result is true, and returns that. A failed assertion in it counts as false.
@@ -463,7 +486,20 @@ class Exchange(Trader):
         """Keeps the data folder of a failed test, and returns its report."""
         self._dismiss_faults()
         folder = self.server.keep_data()
-        return self.report() + (f"\nthe data folder is kept: {folder}" if folder else "")
+        lines = [self.report(), self._bot_files.keep() if self._bot_files else ""]
+        if folder:
+            lines.append(f"the data folder is kept: {folder}")
+        # The report has named them.
+        self._take_lacks()
+        return "\n".join(filter(None, lines))
+
+    def _take_lacks(self) -> list[str]:
+        return [lack for bot in self._bots if (lack := bot.take_lack())]
+
+    def _reject_lacks(self) -> None:
+        __tracebackhide__ = True
+        if lacks := self._take_lacks():
+            raise AssertionError("\n".join(lacks))
 
     def _dismiss_faults(self) -> None:
         for fault in self._faults:
@@ -508,6 +544,7 @@ class Exchange(Trader):
                 steps.callback(self._reporter.keep_before_close)
             steps.callback(self._remove_faults)
             steps.callback(self.server._restore_nodes)
+            steps.callback(self._reject_lacks)
             steps.callback(self._stop_bots)
 
     def __enter__(self) -> Exchange:

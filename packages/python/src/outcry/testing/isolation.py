@@ -7,37 +7,36 @@ import errno
 import fcntl
 import os
 import shutil
-import subprocess
 import tempfile
 import time
 from collections.abc import Mapping, Sequence
 from pathlib import Path
+from typing import Union
+
+AnyPath = Union[str, "os.PathLike[str]"]
 
 WAY_OUT = "pass isolate=False, with which the bot can reach real venues"
 NOT_ISOLATED = 125
 """The exit status of `outcry exec` if it has not started the bot."""
-CHECK_SECONDS_MAX = 30.0
 FINISH_SECONDS_MAX = 10.0
 POLL_SECONDS = 0.005
 HOSTS_SHOWN = 20
 # `outcry exec` sets these to the exchange's address.
 _URL_VARIABLES = ("BASE_HTTP", "BASE_WS")
+# These begin the lines of its record that say that a server is in use outside, or has become the bot's own.
+_IN_USE = "in-use "
+_OWN = "own "
 
 
 class Isolation:
     """The isolation of one bot. `program` is `outcry`, and `flags` are further ones of `outcry exec`."""
 
     def __init__(self, program: str, environment: Mapping[str, str], flags: Sequence[str]) -> None:
-        command = [program, "exec", "--check"]
-        check = subprocess.run(command, capture_output=True, timeout=CHECK_SECONDS_MAX, check=False)
-        if check.returncode != 0:
-            cause = check.stderr.decode(errors="replace").strip().removeprefix("outcry: ")
-            raise RuntimeError(f"{cause}; or {WAY_OUT}")
         self._urls = {name: environment[name] for name in _URL_VARIABLES}
         self._folder = Path(tempfile.mkdtemp(prefix="outcry-bot-hosts-"))
         self._record = self._folder / "blocked-hosts"
         self._record.touch()
-        self._hosts: list[str] = []
+        self._lines: list[str] = []
         # The bot may have another working folder.
         found = os.path.abspath(shutil.which(program) or program)
         self._exec = [found, "exec", "--url", self._urls["BASE_HTTP"], "--blocked-hosts", str(self._record), *flags]
@@ -53,7 +52,7 @@ class Isolation:
 
     def unreachable(self) -> str | None:
         """Names the hosts that the bot has tried in vain, and the next step."""
-        hosts = self._read_hosts()
+        hosts = sorted({line for line in self._read_lines() if not line.startswith((_IN_USE, _OWN))})
         if not hosts:
             return None
         more = f" and {len(hosts) - HOSTS_SHOWN} more" if len(hosts) > HOSTS_SHOWN else ""
@@ -62,17 +61,27 @@ class Isolation:
             "for a server on this machine, pass forward=[PORT] to start_bot(), as with --forward"
         )
 
-    def _read_hosts(self) -> list[str]:
+    def lack(self) -> str | None:
+        """Names the servers of this machine that the bot has tried in vain, and the next step."""
+        servers: set[str] = set()
+        for line in self._read_lines():
+            if line.startswith(_IN_USE):
+                servers.add(line.removeprefix(_IN_USE))
+            elif line.startswith(_OWN):
+                servers.discard(line.removeprefix(_OWN))
+        return "; it ".join(map(_lack_text, sorted(servers))) or None
+
+    def _read_lines(self) -> list[str]:
         with contextlib.suppress(FileNotFoundError):
-            self._hosts = sorted(set(self._record.read_text(errors="replace").splitlines()))
-        return self._hosts
+            self._lines = self._record.read_text(errors="replace").splitlines()
+        return self._lines
 
     def close(self) -> None:
         """Call it when the bot has ended. `unreachable()` stays available."""
         end = time.monotonic() + FINISH_SECONDS_MAX
         while self._is_being_written() and time.monotonic() < end:
             time.sleep(POLL_SECONDS)
-        self._read_hosts()
+        self._read_lines()
         shutil.rmtree(self._folder, ignore_errors=True)
 
     def _is_being_written(self) -> bool:
@@ -83,6 +92,29 @@ class Isolation:
             except BlockingIOError:
                 return True
         return False
+
+
+def access_flags(share: AnyPath | Sequence[AnyPath], without: int | AnyPath | Sequence[int | AnyPath]) -> list[str]:
+    """The flags of `outcry exec` for these options of `start_bot`. The bot may have another working folder."""
+    flags = []
+    for path in [share] if isinstance(share, (str, os.PathLike)) else share:
+        if not os.path.exists(path):
+            raise FileNotFoundError(f"`share` names {path}, which does not exist: make it first, or share its folder")
+        flags.append(f"--share={os.path.abspath(path)}")
+    for server in [without] if isinstance(without, (int, str, os.PathLike)) else without:
+        flags.append(f"--without={server if isinstance(server, int) else os.path.abspath(server)}")
+    return flags
+
+
+def _lack_text(server: str) -> str:
+    if server.startswith("/"):
+        option, value = "share", repr(server)
+    else:
+        option, value = "forward", server.rpartition(":")[2]
+    return (
+        f"could not reach {server}, which is in use on this machine: pass {option}=[{value}] to start_bot() "
+        f"to share it, or without=[{value}] to test the bot without it"
+    )
 
 
 def _require_program(program: str, env: Mapping[str, str], cwd: str | os.PathLike[str] | None) -> None:
