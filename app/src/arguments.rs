@@ -283,11 +283,11 @@ pub struct Load {
     #[arg(long, value_name = "FILE")]
     pub report: Vec<ReportFile>,
     /// Duration of the measurement at each rate, in seconds
-    #[arg(long, default_value_t = 10, value_parser = duration::seconds(0..=u32::MAX.into()))]
-    pub seconds: u64,
+    #[arg(long, default_value = "10", value_parser = duration::seconds(0..=u32::MAX.into()))]
+    pub seconds: Duration,
     /// Warm-up before the measurement, in seconds
-    #[arg(long, default_value_t = 1, value_parser = duration::seconds(0..=u32::MAX.into()))]
-    pub warm_up: u64,
+    #[arg(long, default_value = "1", value_parser = duration::seconds(0..=u32::MAX.into()))]
+    pub warm_up: Duration,
     /// Number of connections; each uses its own account
     #[arg(long, default_value_t = 8, value_parser = clap::value_parser!(u16).range(1..=64))]
     pub connections: u16,
@@ -473,8 +473,8 @@ pub struct BenchFollower {
     #[arg(long, default_value_t = 43_000, value_parser = clap::value_parser!(u64).range(1_000..=1_000_000))]
     pub rate: u64,
     /// Duration of the load
-    #[arg(long, default_value_t = 30, value_parser = duration::seconds(5..=3_600))]
-    pub seconds: u64,
+    #[arg(long, default_value = "30", value_parser = duration::seconds(5..=3_600))]
+    pub seconds: Duration,
     /// Send the orders over the WebSocket API, or over standard FIX
     #[arg(long, default_value = "websocket", value_parser = ["websocket", "fix"])]
     pub via: String,

@@ -75,7 +75,7 @@ struct VenueFlags {
     bitget_channel: Option<String>,
     /// Stop after this many seconds; default: run until interrupted
     #[arg(long, value_parser = duration::seconds(0..=u32::MAX.into()))]
-    seconds: Option<u64>,
+    seconds: Option<Duration>,
 }
 
 impl VenueFlags {
@@ -145,7 +145,7 @@ pub fn record(args: Record, signals: &Signals, out: &mut dyn Write) -> Result<bo
     feed_tools::record::record(args.venues.into_venues(), seconds, &args.out, sizes, signals, out)
 }
 
-const CHECK_SECONDS: u64 = 60;
+const CHECK_DURATION: Duration = Duration::from_secs(60);
 
 #[derive(Debug, Args)]
 #[command(mut_arg("seconds", |flag| flag.help("Follow the venues for this many seconds; default: 60")))]
@@ -159,7 +159,7 @@ pub struct Check {
 
 /// Returns the exit status.
 pub fn check(args: Check, signals: &Signals, out: &mut dyn Write) -> Result<u8> {
-    let seconds = args.venues.seconds.unwrap_or(CHECK_SECONDS);
+    let seconds = args.venues.seconds.unwrap_or(CHECK_DURATION);
     let venues = args.venues.into_venues();
     Ok(match feed_tools::check::check(&venues, seconds, &args.out, signals, out)? {
         Verdict::Agrees => 0,

@@ -33,8 +33,21 @@ import { checkNames } from './names.js';
  */
 
 const DAY_MS = 86_400_000;
-/** @type {Record<string, number>} */
-const UNITS_MS = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: DAY_MS, w: 7 * DAY_MS };
+const WEEK_MS = 7 * DAY_MS;
+// The program reads the same texts.
+const DURATION_PART = /(\d+(?:\.\d+)?)\s*([a-zµ]+)\s*/g;
+const UNITS_MS = new Map(
+  Object.entries({
+    'ns nsec nsecs nano nanos nanosecond nanoseconds': 0.000_001,
+    'us usec usecs µs µsec µsecs micro micros microsecond microseconds': 0.001,
+    'ms msec msecs milli millis millisecond milliseconds': 1,
+    's sec secs second seconds': 1000,
+    'm min mins minute minutes': 60_000,
+    'h hr hrs hour hours': 3_600_000,
+    'd day days': DAY_MS,
+    'w wk wks week weeks': WEEK_MS,
+  }).flatMap(([names, length]) => names.split(' ').map((name) => [name, length])),
+);
 // Weekly candles begin on Mondays, and 1970 began on a Thursday.
 const FIRST_MONDAY_MS = 4 * DAY_MS;
 const ISO_TIME = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?)(Z|[+-]\d\d:\d\d)?)?$/;
@@ -175,18 +188,19 @@ export class Clock {
  */
 function openTime(time, length, state) {
   const utcOffset = length % DAY_MS === 0 ? (state.session?.utcOffset ?? 0) : 0;
-  const origin = (length === UNITS_MS.w ? FIRST_MONDAY_MS : 0) - utcOffset;
+  const origin = (length === WEEK_MS ? FIRST_MONDAY_MS : 0) - utcOffset;
   return time - ((time - origin) % length);
 }
 
 /** @param {Duration} duration */
 export function durationMs(duration) {
-  const text = typeof duration === 'number' ? `${duration}ms` : String(duration);
-  const parts = [...text.matchAll(/(\d+(?:\.\d+)?)(ms|[smhdw])/g)];
+  const text = typeof duration === 'number' ? `${duration}ms` : String(duration).trim();
+  if (text === '0') return 0;
+  const parts = [...text.matchAll(DURATION_PART)].filter(([, , unit = '']) => UNITS_MS.has(unit));
   if (parts.length === 0 || parts.map(([part]) => part).join('') !== text) {
     throw new RangeError(`${duration} is not a duration: pass a number with ms, s, m, h, d or w, as in '1h30m'`);
   }
-  return Math.round(parts.reduce((sum, [, count, unit = '']) => sum + Number(count) * Number(UNITS_MS[unit]), 0));
+  return Math.round(parts.reduce((sum, [, count, unit = '']) => sum + Number(count) * Number(UNITS_MS.get(unit)), 0));
 }
 
 /** @param {Time} time */

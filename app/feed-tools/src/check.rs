@@ -41,7 +41,7 @@ const BOOKS_PER_VENUE_MAX: usize = 5;
 /// Prints a verdict for each book, and returns the worst. The raw messages go to `folder`.
 pub fn check(
     venues: &Venues,
-    seconds: u64,
+    duration: Duration,
     folder: &Path,
     signals: &Signals,
     out: &mut dyn Write,
@@ -50,12 +50,12 @@ pub fn check(
     let check = Arc::new(Check {
         symbols: symbols_of(&options)?,
         options,
-        duration: Duration::from_secs(seconds),
+        duration,
         notes: Mutex::default(),
         signals: Signals { stop: Arc::clone(&signals.stop), ..Signals::default() },
     });
     fs::create_dir_all(folder).with_context(|| format!("cannot create {}", folder.display()))?;
-    info!("following the books for {seconds} s");
+    info!("following the books for {duration:?}");
     let verdicts = run(&check, folder)?;
 
     let names =

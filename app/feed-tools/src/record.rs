@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::io::Write;
 use std::path::Path;
+use std::time::Duration;
 
 use anyhow::{Context, Result};
 use cli_support::Signals;
@@ -25,7 +26,7 @@ const SNAPSHOT_EVERY_NS: u64 = 600 * 1_000_000_000;
 /// Records until a stop signal. Returns false if some messages were not written.
 pub fn record(
     venues: Venues,
-    seconds: Option<u64>,
+    duration: Option<Duration>,
     path: &Path,
     options: RecordOptions,
     signals: &Signals,
@@ -35,12 +36,12 @@ pub fn record(
     let cannot_write = || format!("cannot write {}", path.display());
     let is_generated =
         feed.markets.iter().all(|market| generated::api_of(market.venue.name()).is_some());
-    if let Some(seconds) = seconds.filter(|_| is_generated) {
+    if let Some(duration) = duration.filter(|_| is_generated) {
         let mut recorder = Recorder::create(path, options).with_context(cannot_write)?;
-        let written = generated::record(&feed, seconds, &mut recorder, signals);
+        let written = generated::record(&feed, duration, &mut recorder, signals);
         let saved = recorder.finish().with_context(cannot_write)?;
         written?;
-        writeln!(out, "{seconds} s are generated: {saved}")?;
+        writeln!(out, "{duration:?} are generated: {saved}")?;
         return Ok(true);
     }
     let tape = BackgroundRecorder::create(path, options).with_context(cannot_write)?;
@@ -51,7 +52,7 @@ pub fn record(
         names: BTreeMap::new(),
         logged: BTreeMap::new(),
     };
-    let RecordingListener { tape, counts, .. } = run(feed, seconds, listener, signals)?;
+    let RecordingListener { tape, counts, .. } = run(feed, duration, listener, signals)?;
     let lost = tape.lost_count();
     let saved = tape.finish().with_context(cannot_write)?;
     let Counts { messages, bytes, responses, opened } = counts;

@@ -3,6 +3,7 @@
 use std::collections::VecDeque;
 use std::io::{IsTerminal, Write, stdout};
 use std::path::Path;
+use std::time::Duration;
 
 use anyhow::{Context, Result};
 use cli_support::Signals;
@@ -27,10 +28,10 @@ const HOME: &str = "\x1b[H\x1b[J";
 const ENTER: &str = "\x1b[?1049h\x1b[?25l";
 const LEAVE: &str = "\x1b[?25h\x1b[?1049l";
 
-/// Watches until a stop signal, or for `seconds`. With `data`, it also writes the feed's log there.
+/// Watches until a stop signal, or for `duration`. With `data`, it also writes the feed's log there.
 pub fn watch(
     options: FeedOptions,
-    seconds: Option<u64>,
+    duration: Option<Duration>,
     is_json: bool,
     interval_ms: Option<u64>,
     data: Option<&Path>,
@@ -60,7 +61,7 @@ pub fn watch(
     let listener =
         WatchListener { mode, every_ns, shown_ns: now_ns(), feeds: Feeds::new(), notes, log };
     let screen = Screen::enter(mode)?;
-    let ended = run(options, seconds, listener, signals);
+    let ended = run(options, duration, listener, signals);
     drop(screen);
     let listener = ended?;
     // The last state stays on the terminal.

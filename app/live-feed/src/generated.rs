@@ -113,7 +113,7 @@ pub(crate) fn add_addresses(api: Api, settings: &mut VenueSettings) -> Result<()
 /// Writes the first seconds of generated venues without waiting for them.
 pub fn record(
     options: &FeedOptions,
-    seconds: u64,
+    duration: Duration,
     recorder: &mut Recorder,
     signals: &Signals,
 ) -> Result<()> {
@@ -138,7 +138,7 @@ pub fn record(
             sources.push((connection, mock_venue::recorded(market, first_step)));
         }
     }
-    for step in 0..=seconds.saturating_mul(SECOND_NS / STEP_NS) {
+    for step in 0..=duration.as_nanos() as u64 / STEP_NS {
         ensure!(!signals.stop.load(Ordering::Acquire), "stopped, so the recording is shorter");
         if step > PROGRESS_STEPS && step % PROGRESS_STEPS == 1 {
             info!("{} hours are written", step / PROGRESS_STEPS);

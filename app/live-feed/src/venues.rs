@@ -213,11 +213,11 @@ pub fn ask<T>(
 /// Runs the feed into the listener until a stop signal or the time limit. Returns the listener.
 pub fn run<L: Listener + 'static>(
     options: FeedOptions,
-    seconds: Option<u64>,
+    duration: Option<Duration>,
     listener: L,
     signals: &Signals,
 ) -> Result<L> {
-    let until = seconds.map(|seconds| Instant::now() + Duration::from_secs(seconds));
+    let until = duration.map(|duration| Instant::now() + duration);
     let listener = Rc::new(RefCell::new(listener));
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let shared: Rc<RefCell<dyn Listener>> = Rc::<RefCell<L>>::clone(&listener);

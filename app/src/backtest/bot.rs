@@ -71,7 +71,7 @@ impl Bot {
             .scheduler
             .activity
             .watch(Box::new(move || waiting.iter().for_each(Schedule::begin)));
-        let patience = Duration::from_secs(options.patience);
+        let patience = options.patience;
         let controller = if plan.pace == Pace::SkipIdle {
             let gateway = Arc::clone(&exchange.gateway);
             let player = Arc::clone(&exchange.player);

@@ -36,9 +36,9 @@ pub struct Backtest {
     #[arg(long, value_name = "ADDR")]
     pub listen: Option<String>,
     /// Seconds that the bot has for its first request, and for each move of a clock that waits for it
-    #[arg(long, value_name = "SECONDS", default_value_t = 300)]
+    #[arg(long, value_name = "SECONDS", default_value = "300")]
     #[arg(value_parser = duration::seconds(1..=u32::MAX.into()))]
-    pub patience: u64,
+    pub patience: Duration,
     /// Configuration file (TOML), for example with other fees or filters
     #[arg(long, value_name = "FILE", value_parser = path_parser())]
     pub config: Option<PathBuf>,

@@ -82,7 +82,7 @@ impl Run<'_> {
         }
         let started = SystemTime::now();
         let mut bot = Bot::start(options, &plan, exchange, folder, view.as_ref())?;
-        let mut watch = Watch::new(plan, Duration::from_secs(options.patience), Instant::now());
+        let mut watch = Watch::new(plan, options.patience, Instant::now());
         let ending = self.watch(&mut watch, &mut bot, &mut results, thread);
         // The market does not move on while the bot shuts down.
         watch.warnings.extend(bot.skipper.iter().flat_map(|it| it.stop_market()));

@@ -4,7 +4,6 @@ use std::io::Write;
 use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
-use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, ensure};
 use cli_support::progress::Progress;
@@ -52,7 +51,7 @@ pub fn run(args: &BenchFollower, signals: &Signals, out: &mut dyn Write) -> Resu
     let mut options = LoadOptions {
         rate: args.rate,
         connections: CONNECTIONS,
-        duration: Duration::from_secs(args.seconds),
+        duration: args.seconds,
         watches_pauses: true,
         ..LoadOptions::new(venue.ws.clone(), accounts.clone(), symbols)
     };
@@ -90,7 +89,7 @@ fn measure(
     signals: &Signals,
 ) -> Result<Measured> {
     let is_over = &AtomicBool::new(false);
-    let due = options.rate * (options.warm_up + options.duration).as_secs();
+    let due = options.rate * (options.warm_up + options.duration).as_millis() as u64 / 1_000;
     thread::scope(|scope| {
         let follower = scope.spawn(|| follow(follower, is_over));
         let listen =

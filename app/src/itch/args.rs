@@ -2,6 +2,7 @@
 
 use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
 use std::path::PathBuf;
+use std::time::Duration;
 
 use clap::{Args, Subcommand};
 use cli_support::open::path_parser;
@@ -44,7 +45,7 @@ pub struct Listen {
     pub(super) symbol: Option<String>,
     /// Stop after this many seconds; default: at Ctrl-C
     #[arg(long, value_parser = duration::seconds(0..=u32::MAX.into()))]
-    pub(super) seconds: Option<u64>,
+    pub(super) seconds: Option<Duration>,
     /// Number of price levels to print for each side
     #[arg(long, value_name = "N", default_value_t = 5)]
     pub(super) levels: usize,

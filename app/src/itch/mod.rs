@@ -25,7 +25,7 @@ pub fn itch(command: Itch, signals: &Signals, out: &mut dyn Write) -> Result<boo
         Itch::Listen(args) => {
             let addresses = Addresses { interface: args.interface, ..find_addresses(&args)? };
             let Listen { symbol, levels, quiet, json, seconds, drop_percent, .. } = args;
-            let duration = seconds.map_or(Duration::MAX, Duration::from_secs);
+            let duration = seconds.unwrap_or(Duration::MAX);
             let output = Output { symbol, levels, quiet, json };
             listen(addresses, duration, drop_percent, &output, signals, out)
         }

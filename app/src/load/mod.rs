@@ -7,7 +7,7 @@ mod sweep;
 
 use std::io::Write;
 use std::path::PathBuf;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::{SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context, Result, ensure};
 use cli_support::report_file::ReportFile;
@@ -82,8 +82,8 @@ pub fn load(args: &arguments::Load, signals: &Signals, out: &mut dyn Write) -> R
         fix,
         uses_sbe,
         connections: usize::from(args.connections),
-        duration: Duration::from_secs(args.seconds),
-        warm_up: Duration::from_secs(args.warm_up),
+        duration: args.seconds,
+        warm_up: args.warm_up,
         seed: args.seed,
         run: args.seed ^ since.as_secs(),
         recorder: args.recorder.clone(),
@@ -122,7 +122,8 @@ fn run_one(
     out: &mut dyn Write,
 ) -> Result<bool> {
     let mut shown = progress::Progress::always("load");
-    let due = rate.saturating_mul(options.duration.saturating_add(options.warm_up).as_secs());
+    let length_ms = options.duration.saturating_add(options.warm_up).as_millis() as u64;
+    let due = rate.saturating_mul(length_ms) / 1_000;
     let progress = |now: &Progress| shown.show(now.responses, due, now.responses);
     let report =
         run(LoadOptions { rate, watches_pauses: true, ..options }, progress, &signals.stop);
@@ -144,7 +145,7 @@ fn run_sweep(
     let rates = rates_of(args);
     let runs = sweep::run_each(options, &rates, venue.has_our_clock()?, signals, out)?;
     let method = format!(
-        "{conditions}. {} s at each rate, via {}, on {} connections and {} symbols.",
+        "{conditions}. {:?} at each rate, via {}, on {} connections and {} symbols.",
         args.seconds,
         args.via,
         args.connections,

@@ -66,14 +66,14 @@ pub(super) fn run_each(
     writeln!(out, "{:<18}{:>36}{:>36}", "", "responses, microseconds", "trades, microseconds")?;
     writeln!(out, "{}", row(["rate", "answered"].iter().chain(&PERCENTILES).chain(&PERCENTILES)))?;
     out.flush()?;
-    let seconds = (options.warm_up + options.duration).as_secs();
+    let length_ms = (options.warm_up + options.duration).as_millis() as u64;
     let mut runs = Vec::new();
     let mut shown = progress::Progress::always("load");
     let mut responses_before = 0;
     for (&rate, index) in rates.iter().zip(0..) {
         let show = |now: &Progress| {
-            let done = index * seconds + now.elapsed.as_secs();
-            shown.show(done, rates.len() as u64 * seconds, responses_before + now.responses);
+            let done = index * length_ms + now.elapsed.as_millis() as u64;
+            shown.show(done, rates.len() as u64 * length_ms, responses_before + now.responses);
         };
         // Each run names its orders differently.
         let run = options.run.wrapping_add(index << 32);

@@ -1,4 +1,4 @@
-//! Durations such as `250ms`, `1.5s`, `1h30m` or `3d`.
+//! Durations such as `250ms`, `1.5s`, `1h30m` or `3d`. The Python and npm packages read the same texts.
 
 use std::ops::RangeInclusive;
 use std::time::Duration;
@@ -6,29 +6,46 @@ use std::time::Duration;
 use jiff::SpanRelativeTo;
 use jiff::fmt::friendly::SpanParser;
 
-/// The most decimals that `jiff` reads.
+/// Further decimals are dropped. Programs compute durations as floats, such as `0.30000000000000004s`.
 const DECIMALS_MAX: usize = 9;
+const FORMS: &str = "as a number or with a unit such as ms, s or m";
 
-/// Parses a duration with its unit. Only 0 needs none.
+/// Parses one or more numbers, each with its unit, and adds them up. Only 0 needs no unit.
 pub fn parse(text: &str) -> Option<Duration> {
-    let text = text.trim();
-    if text == "0" {
+    let mut rest = text.trim();
+    if rest == "0" {
         return Some(Duration::ZERO);
     }
-    // `jiff` would read `1,000ms` as one millisecond, and `1:30:00` may be meant as a time of day.
-    if text.contains([',', ':']) {
-        return None;
+    let mut total = Duration::ZERO;
+    loop {
+        let (number, after) = rest.split_at(rest.find(char::is_alphabetic)?);
+        let unit_end = after.find(|letter: char| !letter.is_alphabetic()).unwrap_or(after.len());
+        let (unit, after) = after.split_at(unit_end);
+        total = total.checked_add(times(number.trim(), length_of_unit(unit)?)?)?;
+        if after.is_empty() {
+            return Some(total);
+        }
+        rest = after;
     }
-    let span = SpanParser::new().parse_span(without_excess_decimals(text)).ok()?;
+}
+
+/// Months and years have no fixed length, so they are no units.
+fn length_of_unit(name: &str) -> Option<Duration> {
+    let span = SpanParser::new().parse_span(format!("1{name}")).ok()?;
     span.to_duration(SpanRelativeTo::days_are_24_hours()).ok()?.try_into().ok()
 }
 
-/// Programs compute durations as floats, such as `0.30000000000000004s`.
-fn without_excess_decimals(text: &str) -> String {
-    let Some((whole, rest)) = text.split_once('.') else { return text.to_owned() };
-    let unit = rest.trim_start_matches(|character: char| character.is_ascii_digit());
-    let decimals = &rest[..DECIMALS_MAX.min(rest.len() - unit.len())];
-    format!("{whole}.{decimals}{unit}")
+/// `number` is digits, optionally with decimals.
+fn times(number: &str, unit: Duration) -> Option<Duration> {
+    let (whole, decimals) = number.split_once('.').unwrap_or((number, "0"));
+    let is_digits = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
+    if !is_digits(whole) || !is_digits(decimals) {
+        return None;
+    }
+    let decimals = &decimals[..DECIMALS_MAX.min(decimals.len())];
+    let digits: u128 = format!("{whole}{decimals}").parse().ok()?;
+    let nanoseconds = digits.checked_mul(unit.as_nanos())? / 10u128.pow(decimals.len() as u32);
+    Some(Duration::from_nanos(nanoseconds.try_into().ok()?))
 }
 
 /// Parses a duration that is a whole number of `unit`, and returns that number.
@@ -40,31 +57,24 @@ pub fn whole(text: &str, unit: Duration) -> Option<u64> {
     u64::try_from(nanoseconds / unit.as_nanos()).ok()
 }
 
-/// The parser of a flag that counts seconds: a bare number, or a duration.
-pub fn seconds(range: RangeInclusive<u64>) -> impl Fn(&str) -> Result<u64, String> + Clone {
-    counter(Duration::from_secs(1), "seconds", range)
+/// The parser of a flag that takes a number of seconds, or a duration. `range` counts seconds.
+pub fn seconds(range: RangeInclusive<u64>) -> impl Fn(&str) -> Result<Duration, String> + Clone {
+    let (least, most) = range.into_inner();
+    move |text: &str| {
+        let allowed = Duration::from_secs(least)..=Duration::from_secs(most);
+        let duration = times(text, Duration::from_secs(1)).or_else(|| parse(text));
+        duration
+            .filter(|duration| allowed.contains(duration))
+            .ok_or_else(|| format!("expected {least} to {most} seconds, {FORMS}"))
+    }
 }
 
 /// The parser of a flag that counts milliseconds: a bare number, or a duration.
 pub fn milliseconds(range: RangeInclusive<u64>) -> impl Fn(&str) -> Result<u64, String> + Clone {
-    counter(Duration::from_millis(1), "milliseconds", range)
-}
-
-fn counter(
-    unit: Duration,
-    unit_name: &'static str,
-    range: RangeInclusive<u64>,
-) -> impl Fn(&str) -> Result<u64, String> + Clone {
     move |text: &str| {
-        let count = text.parse().ok().or_else(|| whole(text, unit));
+        let count = text.parse().ok().or_else(|| whole(text, Duration::from_millis(1)));
         count.filter(|count| range.contains(count)).ok_or_else(|| {
-            let limits = match range.clone().into_inner() {
-                (least, u64::MAX) => format!("from {least}"),
-                (least, most) => format!("from {least} to {most}"),
-            };
-            format!(
-                "expected whole {unit_name} {limits}, as a number or with a unit such as ms, s or m"
-            )
+            format!("expected whole milliseconds from {} to {}, {FORMS}", range.start(), range.end())
         })
     }
 }
@@ -85,6 +95,9 @@ mod tests {
             ("0.30000000000000004s", 300_000_000),
             ("2m", 120_000_000_000),
             ("1h30m", 5_400_000_000_000),
+            ("1 hour 30 minutes", 5_400_000_000_000),
+            ("30m 1h", 5_400_000_000_000),
+            ("1.5d", 129_600_000_000_000),
             ("3d", 259_200_000_000_000),
         ] {
             assert_eq!(parse(text), Some(Duration::from_nanos(nanoseconds)), "{text}");
@@ -98,13 +111,14 @@ mod tests {
 
     #[test]
     fn a_bare_number_has_the_unit_of_its_flag() {
-        assert_eq!(seconds(1..=3_600)("90"), Ok(90));
-        assert_eq!(seconds(1..=3_600)("1.5m"), Ok(90));
+        for (text, length_ms) in [("90", 90_000), ("1.5m", 90_000), ("1.5", 1_500), ("1.5s", 1_500)] {
+            assert_eq!(seconds(1..=3_600)(text), Ok(Duration::from_millis(length_ms)), "{text}");
+        }
         assert_eq!(milliseconds(0..=5_000)("2"), Ok(2));
         assert_eq!(milliseconds(0..=5_000)("2s"), Ok(2_000));
-        for text in ["0", "2h", "1500ms", "1.5"] {
+        for text in ["0", "2h", "999ms", "1,5"] {
             let error = seconds(1..=3_600)(text).unwrap_err();
-            assert!(error.starts_with("expected whole seconds from 1 to 3600"), "{text}: {error}");
+            assert!(error.starts_with("expected 1 to 3600 seconds"), "{text}: {error}");
         }
     }
 }

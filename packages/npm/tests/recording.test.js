@@ -137,6 +137,17 @@ test('a separate bot moves the clock', async ({ exchange }) => {
   expect([await exchange.clock.now(), await exchange.balance('BTC')]).toEqual([START + HOUR, '0.00999000']);
 });
 
+test('a duration is written as for the program', async ({ exchange }) => {
+  const lengths = { 0: 0, ' 250 ms ': 250, '1.5s': 1500, '1 min 30 seconds': 90_000, '2000us': 2, '0.001d': 86_400 };
+  for (const [text, length] of Object.entries(lengths)) {
+    const before = await exchange.clock.now();
+    expect(await exchange.clock.run(text), text).toBe(before + length);
+  }
+  for (const text of ['', '30', '-1s', '1s ago', '1,000ms', '1M', '1mo', '1e3s']) {
+    await expect(async () => exchange.clock.run(text), text).rejects.toThrow('is not a duration');
+  }
+});
+
 test('a mistake is named', async ({ exchange }) => {
   const mistakes = [
     [() => exchange.clock.run('soon'), 'soon is not a duration'],

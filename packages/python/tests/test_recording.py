@@ -191,6 +191,16 @@ def test_faults_and_the_report_work_in_a_recording(recorded):
     assert "1 order.place" in recorded.report() and recorded.cancel() == 1
 
 
+def test_a_duration_is_written_as_for_the_program(recorded):
+    lengths_ms = {"0": 0, " 250 ms ": 250, "1.5s": 1500, "1 min 30 seconds": 90_000, "2000us": 2, "0.001d": 86_400}
+    for text, length_ms in lengths_ms.items():
+        before = recorded.clock.now()
+        assert recorded.clock.run(text) == before + length_ms, text
+    for text in ["", "30", "-1s", "1s ago", "1,000ms", "1M", "1mo", "1e3s"]:
+        with pytest.raises(ValueError, match="is not a duration"):
+            recorded.clock.run(text)
+
+
 @pytest.mark.parametrize(
     ("call", "message"),
     [

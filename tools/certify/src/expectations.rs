@@ -27,7 +27,7 @@ pub(crate) enum HeldSide {
 pub struct Expectations {
     /// The only side that the account may hold.
     pub(crate) side: Option<HeldSide>,
-    /// The time within which each position must have a stop, and an exit. Both are whole seconds.
+    /// The time within which each position must have a stop, and an exit.
     pub(crate) stop: Option<Millis>,
     pub(crate) exit: Option<Millis>,
 }
@@ -70,13 +70,13 @@ impl FromStr for Expectations {
 }
 
 fn time_limit(name: &str, text: &str) -> Result<Millis, String> {
-    match duration::whole(text, Duration::from_secs(1)) {
-        Some(seconds @ 1..=SECONDS_MAX) => Ok(seconds * SECOND),
+    match duration::whole(text, Duration::from_millis(1)) {
+        Some(time) if (SECOND..=SECONDS_MAX * SECOND).contains(&time) => Ok(time),
         _ => Err(format!("`{name}` needs a time from 1s to {SECONDS_MAX}s, as in {name}=30s")),
     }
 }
 
-/// The shortest limit that can be stated, and that allows this time.
+/// The shortest limit in whole seconds that allows this time.
 pub(crate) fn limit_for(time: Millis) -> Millis {
     time.div_ceil(SECOND).clamp(1, SECONDS_MAX) * SECOND
 }
@@ -84,8 +84,8 @@ pub(crate) fn limit_for(time: Millis) -> Millis {
 impl fmt::Display for Expectations {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut items = Vec::from_iter(self.side.map(|side| side.name().to_owned()));
-        items.extend(self.stop.map(|time| format!("stop={}s", time / SECOND)));
-        items.extend(self.exit.map(|time| format!("exit={}s", time / SECOND)));
+        items.extend(self.stop.map(|time| format!("stop={:?}", Duration::from_millis(time))));
+        items.extend(self.exit.map(|time| format!("exit={:?}", Duration::from_millis(time))));
         if items.is_empty() {
             return formatter.write_str("none");
         }
@@ -113,7 +113,7 @@ mod tests {
 
     #[test]
     fn expectations_are_printed_as_they_are_stated() {
-        for text in ["none", "short", "exit=1s", "long,stop=10s,exit=86400s"] {
+        for text in ["none", "short", "exit=1s", "stop=1.5s", "long,stop=10s,exit=86400s"] {
             assert_eq!(text.parse::<Expectations>().unwrap().to_string(), text);
         }
     }

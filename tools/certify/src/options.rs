@@ -19,7 +19,7 @@ use crate::expectations::Expectations;
 use crate::scenario::Scenario;
 use crate::text::Millis;
 
-const PATIENCE_DEFAULT: u64 = 60;
+const PATIENCE_DEFAULT: &str = "60";
 const DAY: Millis = 86_400_000;
 const MARKET_TIME_DEFAULT: &str = "1d";
 const MARKET_TIME_MAX: Millis = 30 * DAY;
@@ -62,9 +62,9 @@ pub struct Certify {
     #[arg(long, value_parser = value_parser!(u16).range(1..=64))]
     pub jobs: Option<u16>,
     /// Seconds that the bot has to start, to place an order, and to react to a fault
-    #[arg(long, value_name = "SECONDS", default_value_t = PATIENCE_DEFAULT)]
+    #[arg(long, value_name = "SECONDS", default_value = PATIENCE_DEFAULT)]
     #[arg(value_parser = duration::seconds(1..=3_600))]
-    pub patience: u64,
+    pub patience: Duration,
     /// Clock of the scenarios; auto is the simulated one, unless the bot cannot run on it
     #[arg(long, value_enum, default_value = "auto")]
     pub clock: ClockChoice,
@@ -157,15 +157,20 @@ impl Certify {
         command_line(&self.command)
     }
 
+    pub(crate) fn patience_ms(&self) -> Millis {
+        self.patience.as_millis() as Millis
+    }
+
     /// The command line that repeats one run of a scenario.
     pub(crate) fn repeating(&self, scenario: &Scenario, seed: u64) -> String {
         let path = |path: &PathBuf| path.display().to_string();
+        let patience = format!("{:?}", self.patience).trim_end_matches('s').to_owned();
         let options = [
             ("scenario", scenario.file.clone()),
             ("only", Some(scenario.name.clone())),
             ("seed", Some(seed.to_string())),
             ("expect", self.expect.map(String::from)),
-            ("patience", (self.patience != PATIENCE_DEFAULT).then(|| self.patience.to_string())),
+            ("patience", (patience != PATIENCE_DEFAULT).then_some(patience)),
             ("clock", (self.clock == ClockChoice::Real).then(|| "real".to_owned())),
             (
                 "market-time",

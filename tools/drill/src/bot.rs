@@ -159,7 +159,7 @@ fn run_cluster(
     contacts.wait_for_all(interrupt_check(signals))?;
     let mut history = History { conditions: Conditions::of(&mut *own)?, ..History::default() };
     let (calm_time, mut faults) = match plan {
-        Plan::Faults(faults) => (Duration::from_secs(args.every), faults.to_vec()),
+        Plan::Faults(faults) => (args.every, faults.to_vec()),
         Plan::Control(time) => (time, Vec::new()),
     };
     if faults.contains(&Fault::Power) && !history.conditions.is_synced() {
@@ -186,10 +186,10 @@ fn run_cluster(
         Destination::Inherited,
     )?;
     let mut run = Run { process, recorder, signals, history };
-    run.history.patience = args.patience * 1_000;
+    run.history.patience = args.patience.as_millis() as u64;
     run.history.facts.has_short_sales = args.short_sales;
     run.history.facts.assets.extend(own.bot_symbols().iter().cloned());
-    let (every, patience) = (Duration::from_secs(args.every), Duration::from_secs(args.patience));
+    let (every, patience) = (args.every, args.patience);
     eprintln!("drill: waiting for the bot's first request");
     run.wait_for_first_request(patience, args.isolation.advice_without_requests())?;
     let faults = Vec::from_iter(

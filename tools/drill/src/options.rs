@@ -2,6 +2,7 @@
 
 use std::ffi::OsString;
 use std::path::PathBuf;
+use std::time::Duration;
 
 use bot_runner::isolation::Isolation;
 use clap::{Args, ValueEnum};
@@ -32,13 +33,13 @@ pub struct DrillBot {
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u32).range(1..=10_000))]
     pub runs: u32,
     /// Seconds between faults
-    #[arg(long, value_name = "SECONDS", default_value_t = 10)]
+    #[arg(long, value_name = "SECONDS", default_value = "10")]
     #[arg(value_parser = duration::seconds(1..=3_600))]
-    pub every: u64,
+    pub every: Duration,
     /// Seconds that the bot has for its first request, and to come back after the last fault
-    #[arg(long, value_name = "SECONDS", default_value_t = 60)]
+    #[arg(long, value_name = "SECONDS", default_value = "60")]
     #[arg(value_parser = duration::seconds(1..=3_600))]
-    pub patience: u64,
+    pub patience: Duration,
     /// Exit with status 1 also if a check is unclear
     #[arg(long)]
     pub strict: bool,

@@ -217,7 +217,7 @@ pub(super) fn parse_signed(text: &str) -> ParseResult<i128> {
 pub(super) fn parse_time(text: &str) -> ParseResult<i128> {
     match text.strip_prefix('-') {
         Some(past) => parse_duration::<i128>(past, Duration::from_nanos(1)).map(|time_ns| -time_ns),
-        None => parse_duration(text, Duration::from_nanos(1)),
+        None => parse_duration(text.trim_start_matches('+'), Duration::from_nanos(1)),
     }
 }
 

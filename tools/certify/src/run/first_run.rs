@@ -84,7 +84,7 @@ fn run_simulated<'a>(
         "{}the market moves until the bot has entered and left a position: for up to {} of its time, or {} of real time",
         if standing.is_some() { "the bot hardly trades at a standing price, so " } else { "" },
         duration(plan.options.market_time),
-        duration(patience_factor * plan.options.patience * 1_000)
+        duration(patience_factor * plan.options.patience_ms())
     ));
     let searching = plan.searching(patience_factor);
     let Some(search) = run_calm(searching, calm, progress)? else { return Ok(None) };

@@ -72,12 +72,12 @@ pub(super) fn run<'a>(
     let is_stopped = || plan.stop.load(Ordering::Acquire);
     let has_faults = queue.jobs.iter().any(|job| job.role == Role::Fault);
     let workers = workers(plan);
-    let real_run_time = Duration::from_secs(plan.options.patience) + REAL_TIME_BESIDE_PATIENCE;
+    let real_run_time = plan.options.patience + REAL_TIME_BESIDE_PATIENCE;
     let mut estimate =
         Estimate::new(workers, (!plan.timing.is_simulated()).then_some(real_run_time));
     // A bot that has only bought so far is likely to use up the real time of the search for its sale.
     if queue.jobs.iter().any(|job| plan.for_job(*job).timing != plan.timing) {
-        estimate.longest = Duration::from_secs(plan.options.patience);
+        estimate.longest = plan.options.patience;
     }
     let began = Instant::now();
     let (sender, results) = mpsc::channel();

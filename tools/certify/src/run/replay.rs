@@ -47,7 +47,7 @@ impl Replay {
             history: 0,
             fast_forward_from: entry + LEAD,
             fast_forward_until: 0,
-            end: last_order + options.patience * 1_000 + 3 * pause_in_position,
+            end: last_order + options.patience_ms() + 3 * pause_in_position,
             pause,
             pause_in_position,
         };

@@ -42,7 +42,7 @@ impl Timing {
 
     /// The time that the bot has to react to a fault.
     pub(super) fn patience(self, options: &Certify) -> Millis {
-        options.patience * 1_000 + 2 * self.pause()
+        options.patience_ms() + 2 * self.pause()
     }
 
     /// The time that a step waits for its condition.
@@ -59,7 +59,7 @@ impl Timing {
         let pause =
             if let Timing::Moving(replay) = self { replay.pause_in_position } else { self.pause() };
         let least = if self.is_simulated() && !has_ordered_since { RESEND_TIME } else { 0 };
-        least.max(options.patience * 1_000 + 2 * pause)
+        least.max(options.patience_ms() + 2 * pause)
     }
 
     /// The time that the market plays before the bot starts.

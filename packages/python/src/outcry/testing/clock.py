@@ -21,8 +21,23 @@ Speed = Union[float, str]
 """Recorded seconds per real second, or "max"."""
 
 _DAY_MS = 86_400_000
-_DURATION_PART = r"([0-9]+(?:\.[0-9]+)?)(ms|[smhdw])"
-_UNITS_MS = {"ms": 1, "s": 1000, "m": 60_000, "h": 3_600_000, "d": _DAY_MS, "w": 7 * _DAY_MS}
+_WEEK_MS = 7 * _DAY_MS
+# The program reads the same texts.
+_DURATION_PART = r"([0-9]+(?:\.[0-9]+)?)\s*([a-zµ]+)\s*"
+_UNITS_MS = {
+    name: Decimal(length_ms)
+    for names, length_ms in [
+        ("ns nsec nsecs nano nanos nanosecond nanoseconds", "0.000001"),
+        ("us usec usecs µs µsec µsecs micro micros microsecond microseconds", "0.001"),
+        ("ms msec msecs milli millis millisecond milliseconds", "1"),
+        ("s sec secs second seconds", "1000"),
+        ("m min mins minute minutes", "60000"),
+        ("h hr hrs hour hours", "3600000"),
+        ("d day days", "86400000"),
+        ("w wk wks week weeks", "604800000"),
+    ]
+    for name in names.split()
+}
 # Weekly candles begin on Mondays, and 1970 began on a Thursday.
 _FIRST_MONDAY_MS = 4 * _DAY_MS
 _EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
@@ -126,7 +141,7 @@ class Clock:
 
 def _open_time(moment: int, length: int, state: dict[str, Any]) -> int:
     """The start of the candle that contains this moment. The days of a stock are local."""
-    origin = _FIRST_MONDAY_MS if length == _UNITS_MS["w"] else 0
+    origin = _FIRST_MONDAY_MS if length == _WEEK_MS else 0
     if "session" in state and length % _DAY_MS == 0:
         origin -= state["session"]["utcOffset"]
     return moment - (moment - origin) % length
@@ -141,8 +156,12 @@ def _orders_from(state: dict[str, Any]) -> int | None:
 def duration_ms(duration: Duration) -> int:
     if isinstance(duration, timedelta) and duration >= timedelta(0):
         return duration // _MILLISECOND
-    if isinstance(duration, str) and re.fullmatch(f"({_DURATION_PART})+", duration):
-        return int(sum(Decimal(count) * _UNITS_MS[unit] for count, unit in re.findall(_DURATION_PART, duration)))
+    text = duration.strip() if isinstance(duration, str) else ""
+    if text == "0":
+        return 0
+    parts = re.findall(_DURATION_PART, text)
+    if re.fullmatch(f"({_DURATION_PART})+", text) and all(unit in _UNITS_MS for _, unit in parts):
+        return int(sum(Decimal(count) * _UNITS_MS[unit] for count, unit in parts) + Decimal("0.5"))
     raise ValueError(f'{duration!r} is not a duration: pass a number with ms, s, m, h, d or w, as in "1h30m"')
 
 

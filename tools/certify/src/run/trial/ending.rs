@@ -48,7 +48,7 @@ impl Trial<'_> {
                     return Ok(is_complete || self.job.role == Role::Calm);
                 }
                 let is_late = self.connected.is_some_and(|pace| {
-                    pace.began.elapsed().as_secs() >= patience_factor * options.patience
+                    pace.began.elapsed() >= options.patience * patience_factor as u32
                 });
                 let is_over = is_late || elapsed >= options.market_time;
                 if is_over && !has_order(record) {

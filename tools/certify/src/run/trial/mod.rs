@@ -147,7 +147,7 @@ impl<'a> Trial<'a> {
         if plan.timing.is_simulated() {
             let start = SIMULATED_BOT_START + plan.timing.history();
             clock::sleep_with(start.saturating_sub(now()), Stops::None)?;
-            let start_time = Duration::from_secs(options.patience);
+            let start_time = options.patience;
             clock::with_simulation(|simulation| simulation.computing_max = start_time);
         }
         trial.started = now();
