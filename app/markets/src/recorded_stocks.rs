@@ -5,11 +5,11 @@ use std::sync::Arc;
 use anyhow::{Context, Result, bail};
 use cli_support::escaped::Escaped;
 use config::{Config, Instrument, Schedule};
-use feed::update::Detail;
+use feed::update::{Detail, Listing};
 use protocol::calendar::TradingCalendar;
 use protocol::date::second_text;
 use protocol::{SECOND_NS, Stamp};
-use recordings::{DatedBy, Recording, SessionFit, Zone, local_time};
+use recordings::{DatedBy, Recording, Reopen, SessionFit, local_time};
 
 use crate::demo_stocks::CONFIGURATION;
 use crate::replay::Replay;
@@ -25,11 +25,11 @@ pub fn cover_year(instruments: &mut [Instrument], start: Stamp) {
 }
 
 /// The hours of `--stocks`: those of the first configured stock, or else New York's. Recorded prices have no daily limit.
-pub fn usual_schedule(config: &Config) -> Result<Schedule> {
+pub fn usual_schedule(config: Option<&Config>) -> Result<Schedule> {
     let first_of = |config: &Config| {
         config.venue.instruments.iter().find(|stock| stock.has_trading_days())?.calendar
     };
-    let schedule = match first_of(config) {
+    let schedule = match config.and_then(first_of) {
         Some(schedule) => schedule,
         None => first_of(&config::parse(CONFIGURATION, "stocks.toml")?).context("no stock")?,
     };
@@ -41,14 +41,13 @@ pub struct StockFlags<'a> {
     /// The schedule of the listings that the configuration lacks.
     pub usual: Option<Schedule>,
     pub dated_by: Option<DatedBy>,
-    /// Opens the same files, with a zone for the times that have none.
-    pub reopen: &'a dyn Fn(Zone) -> Result<Recording>,
+    pub reopen: Reopen<'a>,
 }
 
 type Calendars = [Option<Arc<TradingCalendar>>];
 
-/// Plays the listings that have a calendar inside its sessions. `defined` has the instrument of each listing. Returns
-/// the schedule of each that has got the usual one.
+/// Plays the listings that have a calendar inside its sessions, and the candles of all in their own periods. `defined`
+/// has the instrument of each listing. Returns the schedule of each that has got the usual one.
 pub fn fit_to_sessions(
     recording: &mut Recording,
     defined: &[Instrument],
@@ -60,13 +59,7 @@ pub fn fit_to_sessions(
         let mut instruments = config.venue.instruments.iter();
         instruments.find(|other| other.definition.symbol == own.definition.symbol)
     }));
-    // A recorded book brings its own auctions.
-    let is_played = Vec::from_iter(
-        recording
-            .listings()
-            .iter()
-            .map(|listing| matches!(listing.detail, Detail::Trades | Detail::Synthetic)),
-    );
+    let is_played = Vec::from_iter(recording.listings().iter().map(can_follow_hours));
     usual.iter_mut().for_each(|schedule| schedule.cover_time(recording.start()));
     let added = Vec::from_iter(
         (0..defined.len())
@@ -76,24 +69,8 @@ pub fn fit_to_sessions(
         let schedule = configured[index].map_or(added[index], |instrument| instrument.calendar)?;
         (is_played[index] && schedule.calendar.has_sessions()).then(|| Arc::new(schedule.calendar))
     }));
-    if calendars.iter().any(Option::is_some) {
-        let mut fits = recording.fit(&calendars)?;
-        if recording.has_local_times() {
-            choose_zone(recording, &mut fits, &calendars, reopen)?;
-        }
-        for (index, fit) in fits.iter().enumerate() {
-            let Some(fit) = fit.as_ref().filter(|fit| fit.has_other_hours()) else { continue };
-            let symbol = Escaped(&recording.listings()[index].symbol);
-            bail!("{symbol}: {}", other_hours(fit, configured[index].is_some()));
-        }
-        let fits = recording.date_candles(fits, dated_by)?;
-        describe(recording, &fits);
-        recording.set_sessions(fits, dated_by)?;
-    } else if dated_by.is_some() {
-        bail!(
-            "only the candles of stocks follow --dated-by: add --stocks or --hours, or leave it out"
-        );
-    }
+    let is_configured = |index: usize| configured[index].is_some();
+    fit_to_calendars(recording, &calendars, &is_configured, dated_by, reopen)?;
     let mut always_open = configured.iter().flatten().filter(|own| own.calendar.is_none());
     if let Some(first) = always_open.next().filter(|_| usual.is_some()) {
         recording.add_caveat(format!(
@@ -102,6 +79,47 @@ pub fn fit_to_sessions(
         ));
     }
     Ok(added)
+}
+
+/// Like [`fit_to_sessions`], for a recording that no exchange plays.
+pub fn fit_to_usual_hours(
+    recording: &mut Recording,
+    StockFlags { mut usual, dated_by, reopen }: StockFlags<'_>,
+) -> Result<()> {
+    usual.iter_mut().for_each(|schedule| schedule.cover_time(recording.start()));
+    let calendar = usual.map(|schedule| Arc::new(schedule.calendar));
+    let of_listing = |listing| calendar.clone().filter(|_| can_follow_hours(listing));
+    let calendars = Vec::from_iter(recording.listings().iter().map(of_listing));
+    fit_to_calendars(recording, &calendars, &|_| false, dated_by, reopen)
+}
+
+/// A recorded book brings its own auctions.
+fn can_follow_hours(listing: &Listing) -> bool {
+    matches!(listing.detail, Detail::Trades | Detail::Synthetic)
+}
+
+fn fit_to_calendars(
+    recording: &mut Recording,
+    calendars: &Calendars,
+    is_configured: &dyn Fn(usize) -> bool,
+    dated_by: Option<DatedBy>,
+    reopen: Reopen<'_>,
+) -> Result<()> {
+    if calendars.iter().all(Option::is_none) {
+        return recording.set_times(vec![None; calendars.len()], dated_by);
+    }
+    let mut fits = recording.fit(calendars)?;
+    if recording.has_local_times() {
+        choose_zone(recording, &mut fits, calendars, reopen)?;
+    }
+    for (index, fit) in fits.iter().enumerate() {
+        let Some(fit) = fit.as_ref().filter(|fit| fit.has_other_hours()) else { continue };
+        let symbol = Escaped(&recording.listings()[index].symbol);
+        bail!("{symbol}: {}", other_hours(fit, is_configured(index)));
+    }
+    let fits = recording.date_candles(fits, dated_by)?;
+    describe(recording, &fits);
+    recording.set_times(fits, dated_by)
 }
 
 /// Gives each stock the days of its rows: the calendar of the replay's start, and then the later ones.
@@ -127,7 +145,7 @@ fn choose_zone(
     recording: &mut Recording,
     fits: &mut Vec<Option<SessionFit>>,
     calendars: &Calendars,
-    reopen: &dyn Fn(Zone) -> Result<Recording>,
+    reopen: Reopen<'_>,
 ) -> Result<()> {
     let with_times = fits.iter().flatten().find_map(|fit| Some((&fit.calendar, fit.first?)));
     let Some((calendar, first)) = with_times.filter(|(calendar, _)| zone_of(calendar) != "UTC")

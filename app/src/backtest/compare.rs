@@ -123,8 +123,11 @@ fn convert_recording(options: &Backtest, to: &Path) -> Result<()> {
     if markets.is_generated() {
         return Ok(());
     }
-    let mut reading =
-        markets.recording_options(options.seed, markets.shape.over(config.local.book_shape));
+    let mut reading = markets.recording_options(
+        options.seed,
+        markets.shape.over(config.local.book_shape),
+        options.stocks,
+    );
     reading.is_for_conversion = true;
     let recording = Recording::open(&markets.market, &reading)?;
     recording.warnings().iter().for_each(|warning| notice(warning));

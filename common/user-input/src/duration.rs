@@ -74,7 +74,11 @@ pub fn milliseconds(range: RangeInclusive<u64>) -> impl Fn(&str) -> Result<u64, 
     move |text: &str| {
         let count = text.parse().ok().or_else(|| whole(text, Duration::from_millis(1)));
         count.filter(|count| range.contains(count)).ok_or_else(|| {
-            format!("expected whole milliseconds from {} to {}, {FORMS}", range.start(), range.end())
+            format!(
+                "expected whole milliseconds from {} to {}, {FORMS}",
+                range.start(),
+                range.end()
+            )
         })
     }
 }
@@ -111,7 +115,8 @@ mod tests {
 
     #[test]
     fn a_bare_number_has_the_unit_of_its_flag() {
-        for (text, length_ms) in [("90", 90_000), ("1.5m", 90_000), ("1.5", 1_500), ("1.5s", 1_500)] {
+        for (text, length_ms) in [("90", 90_000), ("1.5m", 90_000), ("1.5", 1_500), ("1.5s", 1_500)]
+        {
             assert_eq!(seconds(1..=3_600)(text), Ok(Duration::from_millis(length_ms)), "{text}");
         }
         assert_eq!(milliseconds(0..=5_000)("2"), Ok(2));

@@ -123,6 +123,11 @@ class Recording:
                 self.rows.append((str(start), self.bar(time, 8, self.draw.choice([1, 300]), shift=900)))
         return bars
 
+    @property
+    def flags(self) -> list[str]:
+        """Mondays may also end their weeks."""
+        return [*self.market.flags, *(["--dated-by", "first"] if self.interval == "1w" else [])]
+
     def write(self, folder: Path) -> Path:
         if self.interval == "trades":
             lines = ["time,price,quantity", *(f"{time},{bar.open},{bar.volume}" for time, bar in self.rows)]

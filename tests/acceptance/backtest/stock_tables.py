@@ -49,6 +49,10 @@ def convert(binary: Path, original: Path, *flags: str) -> Path:
     return converted
 
 
+def info(binary: Path, *arguments: str | Path) -> str:
+    return subprocess.run([binary, "market", "info", *arguments], stdout=subprocess.PIPE, text=True, check=True).stdout
+
+
 def local(day: date, minute: int, zone: str = NEW_YORK) -> datetime:
     return datetime.combine(day, datetime.min.time(), ZoneInfo(zone)) + timedelta(minutes=minute)
 

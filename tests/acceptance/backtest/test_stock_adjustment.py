@@ -7,7 +7,7 @@ from datetime import date, timedelta
 from decimal import Decimal
 
 import pytest
-from stock_tables import DAYS, FUNDS, PLAY_ALL, candles, convert, hold, local, ms, refusal, write
+from stock_tables import DAYS, FUNDS, PLAY_ALL, candles, convert, hold, info, local, ms, refusal, write
 from support.lockstep import backtest
 from support.paths import ROOT
 
@@ -211,6 +211,26 @@ def test_a_file_of_an_earlier_release_is_refused_beside_a_split(binary, tmp_path
     again = tmp_path / "again.market"
     subprocess.run([binary, "market", "convert", stored, "--out", again], check=True)
     assert "convert its originals again" in refusal(binary, again, newer)
+
+
+# Version 4 of the compact format, as release 0.11 wrote it: ten days of ACME, which fall from 50 to 48 with a dividend.
+VERSION_4 = bytes.fromhex(
+    "4f55544352594d4b04000000010000003d0000000000000000000000b4c5c6476cdeb59428b52ffd04588101000466696c650473"
+    "706f740441434d450441434d450355534401a08d06e80780e497d0120300008080bc8ac9d213000000689866bb02000000360000"
+    "000000000000000000e9e1f00978e29f5f28b52ffd20c16d010024020096d8f88402020eb201000000b602b40becffada60a0096"
+    "d801020e008805020e51020025864947864e270400000009000000c0bda38cad3bbf1738df9a86ae0f322728b52ffd2000010000"
+)
+
+
+@pytest.mark.parametrize("flags", [["--stocks"], ["--hours", "America/New_York,09:30-16:00"], []])
+def test_a_stock_that_an_earlier_release_has_converted_plays_only_as_traded(binary, tmp_path, flags):
+    stored = tmp_path / "stored.market"
+    stored.write_bytes(VERSION_4)
+    assert "convert its originals again, or add --no-adjust" in refusal(binary, stored, *flags)
+    assert hold(binary, stored, *flags, "--no-adjust", *FUNDS)[0] == -200
+    assert "convert its originals again" in info(binary, stored, *flags)
+    command = [binary, "backtest", stored, *flags, "--no-adjust", "--lockstep", "--seeds", "2", "--", *PLAY_ALL]
+    subprocess.run(command, check=True, cwd=tmp_path)
 
 
 def test_a_converted_split_moves_with_the_zone_of_its_rows(binary, tmp_path):

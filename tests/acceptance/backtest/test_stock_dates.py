@@ -100,7 +100,7 @@ MONDAYS = [date(2024, 2, 12) + timedelta(weeks=number) for number in range(9)]
 @pytest.mark.parametrize(
     "offsets, flags",
     [
-        ([0] * 9, []),
+        ([0] * 9, ["--dated-by", "first"]),
         ([0, 1, *[0] * 7], []),
         ([*[4] * 6, 3, 4, 2], []),
         ([4, 3, 0, 4, 4, 4, 3, 4, 4], ["--interval", "1w"]),
@@ -239,7 +239,6 @@ def test_only_candles_that_can_be_dated_by_their_end_follow_the_flag(binary, tmp
     paths = write_moving(tmp_path, starts), write_moving(tmp_path, ends, "BOLT")
     with backtest(binary, *paths, "--stocks", "--dated-by", "last") as test:
         assert closes_by_end(test) == closes_by_end(test, "BOLTUSD")
-    assert "add --stocks" in refusal(binary, paths[1], "--dated-by", "last")
 
 
 def test_an_hour_lasts_an_hour_although_the_first_of_a_day_is_shorter(binary, tmp_path):
@@ -375,7 +374,8 @@ LONG_MONTHS = [date(year, month, 1) for year in (2023, 2024) for month in range(
 )
 def test_the_last_day_of_an_earlier_download_needs_no_flag(binary, tmp_path, dates, interval, days):
     last_day = dates[4] + timedelta(days=days)
-    path = write(tmp_path, sorted([*numbered(dates), (last_day, 90)]))
+    rows = sorted([*numbered(dates), (last_day, 90)])
+    path = write(tmp_path, [(day, price, price) for day, price in rows], "Adj Close")
     assert opens(binary, path, "--stocks", interval=interval) == dict(numbered(dates))
     assert opens(binary, path, "--stocks")[last_day] == 90
 
@@ -415,14 +415,13 @@ YAHOO_HEADERS = ["Date,Open,High,Low,Close,Adj Close,Volume", "Date,Close,High,L
 
 @pytest.mark.parametrize("is_converted", [False, True])
 @pytest.mark.parametrize("header", YAHOO_HEADERS)
-def test_only_the_mondays_of_yahoo_begin_their_weeks_beside_other_symbols(binary, tmp_path, header, is_converted):
+def test_only_the_mondays_of_yahoo_begin_their_weeks_without_a_flag(binary, tmp_path, header, is_converted):
     yahoo = weeks_of_yahoo(tmp_path, header)
     yahoo = convert(binary, yahoo) if is_converted else yahoo
     days = write(tmp_path, numbered(DAYS), name="COIL")
     resampled = write(tmp_path, numbered(MONDAYS))
-    assert opens(binary, resampled, write(tmp_path, numbered(MONDAYS), name="DYNE"), "--stocks")[MONDAYS[2]] == 102
-    for other in [days, yahoo]:
-        assert "ACME: the row of" in refusal(binary, resampled, other, "--stocks")
+    for others in [[], [days], [yahoo]]:
+        assert "ACME: the row of" in refusal(binary, resampled, *others, "--stocks")
     for arguments in [[days], [resampled, "--dated-by", "last"]]:
         with backtest(binary, yahoo, *arguments, "--stocks") as test:
             assert candles(test, symbol="BOLTUSD")[MONDAYS[2] + timedelta(days=1)][0] == 102

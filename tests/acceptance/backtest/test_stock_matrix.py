@@ -120,7 +120,7 @@ def test_fills_candles_and_figures(binary, tmp_path, seed, name, interval, hours
     recording = Recording(draw, market, interval, hours, is_thin)
     known = recording.periods[: -1 if has_to else None]
     played = known[2 if has_from else 0 :]
-    flags = [*market.flags, *FLAGS]
+    flags = [*recording.flags, *FLAGS]
     flags += ["--from", utc_text(market.ms(played[0].day, "00:00"))] if has_from else []
     flags += ["--to", utc_text(played[-1].sessions[-1].stop + 180 * MINUTE_MS)] if has_to else []
     orders = {}
@@ -187,7 +187,7 @@ BOTS = {
 )
 def test_a_bot_trades_wherever_the_clock_pauses(binary, tmp_path, language, name, interval, hours, pause):
     recording = Recording(random.Random(5), MARKETS[name], interval, hours, is_thin=False)
-    command = [binary, "backtest", recording.write(tmp_path), *MARKETS[name].flags, *FLAGS, "--lockstep", "--json", "-"]
+    command = [binary, "backtest", recording.write(tmp_path), *recording.flags, *FLAGS, "--lockstep", "--json", "-"]
     # A rejected order fails the bot.
     ran = subprocess.run([*command, "--", *BOTS[language], pause], stdout=subprocess.PIPE, check=True, cwd=tmp_path)
     report = json.loads(ran.stdout)

@@ -1,4 +1,5 @@
-//! Moves the updates of stocks into their sessions, and leaves out those that lie in none.
+//! Moves the updates of stocks into their sessions, and leaves out those that lie in none. The candles of other
+//! markets move only if they are dated by their end.
 
 use std::collections::BTreeMap;
 use std::iter::Fuse;
@@ -9,7 +10,9 @@ use feed::update::{Change, Detail, Listing, MarketUpdate, VOLUME_MAX};
 use protocol::{DAY_NS, MILLISECOND_NS, SECOND_NS, Stamp};
 
 use crate::candle_dates::{DAILY_NS_MIN, is_daily_or_longer};
+use crate::end_dated::EndDated;
 use crate::part::UpdateIterator;
+use crate::session_fit::last_time;
 use crate::sessions::Sessions;
 
 /// The most updates that wait to be sorted.
@@ -19,6 +22,7 @@ const WAITING_MAX: usize = 1_000_000;
 pub(crate) struct InSessions {
     recorded: Fuse<UpdateIterator>,
     sessions: Vec<Option<Sessions>>,
+    end_dated: Vec<Option<EndDated>>,
     /// A row moves to an earlier time, or changes an earlier candle, by less than this.
     earlier_max_ns: u64,
     /// By their times, and then in the recorded order.
@@ -34,18 +38,21 @@ impl InSessions {
         recorded: UpdateIterator,
         listings: &[Listing],
         mut sessions: Vec<Option<Sessions>>,
+        end_dated: Vec<Option<EndDated>>,
     ) -> UpdateIterator {
         for (listing, sessions) in listings.iter().zip(&mut sessions) {
             // Each update of a book builds on the one before it, so none can be left out.
             sessions.take_if(|_| listing.detail != Detail::Trades);
         }
-        let stocks = listings.iter().zip(&sessions).filter(|(_, sessions)| sessions.is_some());
-        let Some(longest_ns) = stocks.map(|(listing, _)| listing.candle_ns).max() else {
+        let moved = (0..listings.len())
+            .filter(|index| sessions[*index].is_some() || end_dated[*index].is_some());
+        let Some(longest_ns) = moved.map(|index| listings[index].candle_ns).max() else {
             return recorded;
         };
         Box::new(InSessions {
             recorded: recorded.fuse(),
             sessions,
+            end_dated,
             earlier_max_ns: longest_ns
                 + if longest_ns >= DAILY_NS_MIN { DAY_NS } else { longest_ns + SECOND_NS },
             waiting: BTreeMap::new(),
@@ -75,10 +82,12 @@ impl InSessions {
                     return;
                 }
             }
-            update.time = first;
-            if let Some(Change::Candle(candle)) = update.changes.last_mut() {
-                candle.until = last;
-            }
+            set_times(&mut update, first..last);
+        } else if let Some(end_dated) = &mut self.end_dated[update.listing]
+            && !update.is_of_contract()
+        {
+            let Some(times) = end_dated.place(update.time..last_time(&update)) else { return };
+            set_times(&mut update, times);
         }
         self.waiting.insert((update.time, self.read), update);
     }
@@ -106,6 +115,13 @@ impl Iterator for InSessions {
             Some((_, update)) => Some(Ok(update)),
             None => self.damage.take().map(Err),
         }
+    }
+}
+
+fn set_times(update: &mut MarketUpdate, times: Range<Stamp>) {
+    update.time = times.start;
+    if let Some(Change::Candle(candle)) = update.changes.last_mut() {
+        candle.until = times.end;
     }
 }
 

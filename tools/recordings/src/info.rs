@@ -1,5 +1,6 @@
 //! `outcry market info`: describes recording files and the market data in them.
 
+use std::cell::RefCell;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::io::{self, Write};
@@ -9,13 +10,17 @@ use anyhow::{Result, ensure};
 use cli_support::escaped::Escaped;
 use cli_support::progress::Progress;
 use feed::update::{Change, ContractCoverage, Detail, Listing, MarketUpdate};
-use protocol::{MINUTE_NS, Stamp};
+use protocol::date::day_text;
+use protocol::{MILLISECOND_NS, MINUTE_NS, Stamp};
 
 use crate::anomalies::{Anomalies, Jump};
 use crate::contracts::uncovered;
+use crate::date::Zone;
 use crate::interval::Interval;
+use crate::old_conversions::check_dividends;
 use crate::part::Findings;
 use crate::recording::Recording;
+use crate::sessions::Sessions;
 use crate::symbol::Options;
 use crate::time::{shown, span};
 
@@ -27,18 +32,41 @@ const INTERVALS_MAX: usize = 100;
 /// A pause counts as a gap if it is longer than a minute and than this many average pauses.
 const USUAL_SILENCES: u64 = 3;
 
-/// Prints the summary of the valid data, and then fails with all errors if there are any.
-pub fn info(paths: &[PathBuf], options: &Options, out: &mut dyn Write) -> Result<()> {
-    let mut findings = Findings::default();
+/// Opens the same files, with a zone for the times that have none.
+pub type Reopen<'a> = &'a dyn Fn(Zone) -> Result<Recording>;
+
+/// Prints the summary of the valid data, and then fails with all errors if there are any. `set_times` gives the
+/// recording the times at which it would be played.
+pub fn info(
+    paths: &[PathBuf],
+    options: &Options,
+    set_times: &dyn Fn(&mut Recording, Reopen<'_>) -> Result<()>,
+    out: &mut dyn Write,
+) -> Result<()> {
     let options = &Options { is_futures: true, ..options.clone() };
-    let recording = Recording::of_good_files(paths, options, &mut findings);
+    let mut findings = Findings::default();
+    let in_zone = RefCell::new(Findings::default());
+    let reopen = |zone| {
+        let options = Options { timezone: Some(zone), ..options.clone() };
+        Recording::of_good_files(paths, &options, &mut in_zone.borrow_mut())
+    };
+    let recording = Recording::of_good_files(paths, options, &mut findings)
+        .and_then(|mut recording| set_times(&mut recording, &reopen).map(|()| recording));
+    if findings.has_local_times && recording.as_ref().is_ok_and(|own| !own.has_local_times()) {
+        findings = in_zone.take();
+    }
     findings.files.iter().try_for_each(|line| writeln!(out, "{line}"))?;
     findings.notes.iter().try_for_each(|line| writeln!(out, "note: {line}"))?;
     let mut faults: Vec<String> = findings.rejections.iter().map(|it| format!("{it:#}")).collect();
     let played = match recording {
         Err(_) if !faults.is_empty() => Ok(()),
         Err(_) if findings.symbols.is_empty() && findings.contract_files > 0 => Ok(()),
-        recording => recording.and_then(|recording| print(&recording, &findings.snapshots, out)),
+        recording => recording.and_then(|recording| {
+            if let Err(refusal) = check_dividends(&recording, options.are_stocks) {
+                writeln!(out, "note: {refusal}")?;
+            }
+            print(&recording, &findings.snapshots, out)
+        }),
     };
     faults.extend(
         played.err().map(|it| format!("{it:#}")).filter(|it| !findings.damage.contains(it)),
@@ -52,7 +80,10 @@ pub fn info(paths: &[PathBuf], options: &Options, out: &mut dyn Write) -> Result
 fn print(recording: &Recording, snapshots: &[u64], out: &mut dyn Write) -> Result<()> {
     let caveats = recording.caveats();
     caveats.iter().chain(recording.notes()).try_for_each(|line| writeln!(out, "note: {line}"))?;
-    let mut tallies = vec![Tally::default(); recording.listings().len()];
+    let mut tallies = Vec::from_iter((0..recording.listings().len()).map(|listing| Tally {
+        sessions: recording.sessions(listing).cloned(),
+        ..Tally::default()
+    }));
     let mut progress = Progress::new("playing", true);
     let played = recording.recorded_updates()?.zip(1..).try_for_each(|(update, count)| {
         progress.count(count, "steps");
@@ -66,8 +97,13 @@ fn print(recording: &Recording, snapshots: &[u64], out: &mut dyn Write) -> Resul
     for (tally, in_tables) in tallies.iter_mut().zip(snapshots) {
         tally.snapshots = tally.snapshots.max(*in_tables);
     }
+    let end = recording.end().unwrap_or(Stamp::NEVER);
+    for tally in &mut tallies {
+        tally.gap_from = tally.gap_from.filter(|from| tally.is_open_between(*from, end.0));
+    }
     for (listing, tally) in recording.listings().iter().zip(&tallies) {
         describe(listing, out)?;
+        tally.print_sessions(out)?;
         tally.print(out)?;
         print_anomalies(&tally.anomalies, out)?;
         tally.print_contract(&listing.contract, out)?;
@@ -114,6 +150,8 @@ fn print_anomalies(anomalies: &Anomalies, out: &mut dyn Write) -> io::Result<()>
 
 #[derive(Clone, Default)]
 struct Tally {
+    /// `None` unless it is played as a stock.
+    sessions: Option<Sessions>,
     anomalies: Anomalies,
     span: Option<(u64, u64)>,
     instants: u64,
@@ -141,6 +179,10 @@ struct Tally {
 impl Tally {
     fn add(&mut self, update: &MarketUpdate) {
         let time = update.time.0;
+        // The update that ends the last closing auction is in no file.
+        if update.changes.is_empty() && self.sessions.is_some() {
+            return;
+        }
         if update.is_of_contract() {
             return update.changes.iter().for_each(|change| self.count(change, time));
         }
@@ -152,7 +194,9 @@ impl Tally {
         self.span = Some((first, time.max(last)));
         self.updates += 1;
         self.instants += u64::from(time > last);
-        if let Some(from) = self.gap_from.take() {
+        if !self.is_open_between(last, time) {
+            self.gap_from = None;
+        } else if let Some(from) = self.gap_from.take() {
             self.gap_count += 1;
             self.gaps.push((Reverse(time - from), from));
             self.gaps.sort_unstable();
@@ -163,6 +207,33 @@ impl Tally {
             self.silences.truncate(GAPS_SHOWN_MAX + 1);
         }
         update.changes.iter().for_each(|change| self.count(change, time));
+    }
+
+    /// A stock's nights, weekends and holidays are no gaps. `last` is the last millisecond with data.
+    fn is_open_between(&self, last: u64, next: u64) -> bool {
+        let from = Stamp(last + MILLISECOND_NS);
+        self.sessions.as_ref().is_none_or(|stock| {
+            from.0 < next && stock.days.sessions(from, Stamp(next)).any(|part| !part.is_empty())
+        })
+    }
+
+    fn print_sessions(&self, out: &mut dyn Write) -> io::Result<()> {
+        let Some((stock, (first, last))) = self.sessions.as_ref().zip(self.span) else {
+            return Ok(());
+        };
+        let calendar = stock.days.calendar_at(Stamp(first));
+        let sessions = stock.days.sessions(Stamp(first), Stamp(last + 1));
+        let mut dates = Vec::from_iter(sessions.map(|session| calendar.local_date(session.start)));
+        dates.dedup();
+        let Some((first, last)) = dates.first().zip(dates.last()) else { return Ok(()) };
+        let zone = if calendar.zone.is_empty() { "UTC" } else { calendar.zone.as_str() };
+        writeln!(
+            out,
+            "  days    {} with sessions, from {} to {} in {zone}",
+            dates.len(),
+            day_text((*first).into()),
+            day_text((*last).into())
+        )
     }
 
     fn count(&mut self, change: &Change, time: u64) {

@@ -123,6 +123,16 @@ impl Interval {
             false => time + self.0,
         }
     }
+
+    /// The start of the candle before the one that starts at `time`. `None` if that is before 1970.
+    pub(crate) fn before(self, time: u64) -> Option<u64> {
+        let day = (time / DAY_NS).cast_signed();
+        let month = month_of_day(day);
+        if self.0 == MONTH_NS && day == day_of_month(month) {
+            return time.checked_sub((day - day_of_month(month - 1)).cast_unsigned() * DAY_NS);
+        }
+        time.checked_sub(self.0)
+    }
 }
 
 /// The usual step within a day, if most days have the same times and a night between them. A stock's open and its

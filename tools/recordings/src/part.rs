@@ -53,8 +53,10 @@ pub(crate) struct Reading {
     pub(crate) has_local_times: bool,
     /// It comes from a file of version 4 or older, which says nothing about the originals.
     pub(crate) lacks_originals: bool,
-    /// It has weeks from Yahoo, whose Mondays begin them.
-    pub(crate) has_yahoo_weeks: bool,
+    /// It has weeks from Yahoo or Kraken, which date them by their first day.
+    pub(crate) has_vendor_weeks: bool,
+    /// Some of its candles have only one time, which may be their end.
+    pub(crate) lacks_close_times: bool,
     /// What they say about dividends and splits. The converted prices are not scaled, so that they join any other file.
     pub(crate) files: Vec<FileDays>,
 }
@@ -76,8 +78,9 @@ pub(crate) struct Findings {
     pub(crate) rejections: Vec<Error>,
     /// What the files say about dividends and splits, by the symbol without separators.
     pub(crate) days: BTreeMap<String, Vec<FileDays>>,
-    /// The symbols that have weeks from Yahoo, likewise without separators.
-    pub(crate) with_yahoo_weeks: BTreeSet<String>,
+    /// The symbols for which the fields of [`Reading`] hold, likewise without separators.
+    pub(crate) with_vendor_weeks: BTreeSet<String>,
+    pub(crate) without_close_times: BTreeSet<String>,
     /// Some file has times of day without a zone, and none was given.
     pub(crate) has_local_times: bool,
     /// Some file has other times than those.

@@ -9,18 +9,19 @@ use anyhow::{Context, Result, bail, ensure};
 use cli_support::escaped::Escaped;
 use cli_support::progress::Progress;
 use feed::update::{Detail, Listing, MarketUpdate};
-use protocol::Stamp;
 use protocol::calendar::TradingCalendar;
 use protocol::synthetic::BookShape;
+use protocol::{Price, Stamp};
 
 use crate::adjustment::{ADJUSTED_TICK, Adjust, Adjustment};
 use crate::archives::Archives;
-use crate::candle_dates::DatedBy;
+use crate::candle_dates::{self, DatedBy, Dating, Period, SEVERAL_DAYS_NS_MIN, is_daily_or_longer};
 use crate::captured::CaptureFiles;
 use crate::caveats;
 use crate::compact::CompactFile;
 use crate::contracts::{self, ContractFiles, MarkPaths};
 use crate::corporate_actions::{self, FileDays};
+use crate::end_dated::EndDated;
 use crate::files::Files;
 use crate::filters;
 use crate::formats::number::divisor;
@@ -30,9 +31,9 @@ use crate::in_sessions::InSessions;
 use crate::merge::{Lane, MergedUpdates};
 use crate::part::{Findings, Part, Reading, UpdateIterator};
 use crate::path::{Expanded, step_time, step_time_in, with_depth};
-use crate::session_fit::SessionFit;
+use crate::session_fit::{SessionFit, last_time};
 use crate::sessions::{self, Sessions};
-use crate::symbol::{Options, assets, bare, is_same, multiplier_in};
+use crate::symbol::{Options, bare, is_same, multiplier_in};
 use crate::ticks::{TickChanges, TickFinder};
 
 /// The maximum number of symbols that an error message lists.
@@ -52,12 +53,18 @@ pub struct Recording {
     contracts: Option<Arc<ContractFiles>>,
     /// Empty unless a listing is a stock.
     sessions: Vec<Option<Sessions>>,
+    /// For each listing without sessions, its candles that are dated by their end. Empty until they are dated.
+    end_dated: Vec<Option<EndDated>>,
+    /// The last time that is played, if such candles make it another than that of the files.
+    moved_end: Option<Stamp>,
     /// For each listing of generated prices, the calendar that they follow.
     generated_calendars: Vec<Option<TradingCalendar>>,
     has_local_times: bool,
     has_bad_rows: bool,
     /// For each listing of files, how its recorded prices are scaled.
     adjustments: Arc<Vec<Adjustment>>,
+    /// For each listing of files, its finest tick before that.
+    recorded_ticks: Vec<Price>,
     /// For each listing, what a converted file says about its originals.
     pub(crate) readings: Vec<Reading>,
     warnings: Vec<String>,
@@ -117,7 +124,8 @@ impl Recording {
     /// Returns the last time that the files cover, if that is known without playing them.
     pub fn end(&self) -> Option<Stamp> {
         let ends = self.parts.iter().map(|it| it.part.end());
-        let mut end = Stamp(ends.collect::<Option<Vec<_>>>()?.into_iter().max()?);
+        let recorded_end = Stamp(ends.collect::<Option<Vec<_>>>()?.into_iter().max()?);
+        let mut end = self.moved_end.unwrap_or(recorded_end);
         let stocks = Vec::from_iter(self.sessions.iter().flatten());
         if stocks.len() == self.listings.len()
             && stocks.iter().any(|own| own.ends_with_long_candle())
@@ -131,7 +139,7 @@ impl Recording {
         Some(closes.fold(end, Stamp::max))
     }
 
-    /// Reads all data, and compares each listing that has a calendar with it. Call it before [`Recording::set_sessions`].
+    /// Reads all data, and compares each listing that has a calendar with it. Call it before [`Recording::set_times`].
     pub fn fit(
         &self,
         calendars: &[Option<Arc<TradingCalendar>>],
@@ -163,34 +171,105 @@ impl Recording {
     }
 
     fn follow(&self, mut fits: Vec<Option<SessionFit>>) -> Result<Vec<Option<SessionFit>>> {
-        let mut progress = Progress::new("finding the sessions", true);
-        // Damage ends this where it will end the replay.
-        let updates = MergedUpdates::new(self.lanes(Stamp(0), None)?, self.listings.len());
-        for (update, count) in updates.flatten().zip(1..) {
-            progress.count(count, "steps");
-            fits[update.listing].iter_mut().for_each(|fit| fit.follow(&update));
-        }
+        self.scan("finding the sessions", |update| {
+            fits[update.listing].iter_mut().for_each(|fit| fit.follow(update));
+        })?;
         fits.iter_mut().flatten().for_each(SessionFit::end_session);
         Ok(fits)
     }
 
-    /// Plays these listings only in their sessions, and the last closing auction after them.
-    pub fn set_sessions(
+    /// Passes all updates to `follow`, with whole candles. Damage ends this where it will end the replay.
+    pub(crate) fn scan(
+        &self,
+        purpose: &'static str,
+        mut follow: impl FnMut(&MarketUpdate),
+    ) -> Result<()> {
+        let mut progress = Progress::new(purpose, true);
+        let updates = MergedUpdates::new(self.lanes(Stamp(0), None)?, self.listings.len());
+        for (update, count) in updates.flatten().zip(1..) {
+            progress.count(count, "steps");
+            follow(&update);
+        }
+        Ok(())
+    }
+
+    /// Plays each week and month in its own period. The listings that have a fit play only in their sessions, and have
+    /// the last closing auction after them. Call it once.
+    pub fn set_times(
         &mut self,
         fits: Vec<Option<SessionFit>>,
         dated_by: Option<DatedBy>,
     ) -> Result<()> {
         assert_eq!(fits.len(), self.listings.len());
-        self.sessions = sessions::of_fits(
-            &self.listings,
-            &self.readings,
-            fits,
-            self.has_local_times,
-            dated_by,
-        )?;
+        let periods = self.periods(&fits, dated_by)?;
+        let has_stocks = fits.iter().any(Option::is_some);
+        // The rows of a coin do not show which end they have, so they follow the flag only if it can mean nothing else.
+        let moves_shorter_candles = dated_by == Some(DatedBy::Last)
+            && !has_stocks
+            && !periods.iter().flatten().any(|period| period.is_long);
+        self.end_dated = Vec::from_iter((0..fits.len()).map(|index| {
+            let is_shorter = moves_shorter_candles && self.readings[index].lacks_close_times;
+            EndDated::new(&periods[index], is_shorter).filter(|_| fits[index].is_none())
+        }));
+        if has_stocks {
+            self.sessions = sessions::of_fits(fits, periods);
+        }
+        if self.end_dated.iter().any(Option::is_some) {
+            self.follow_moved_candles()?;
+        } else if !has_stocks {
+            return Ok(());
+        }
         let first = self.open_parts(Stamp(0), None)?.next();
         self.start = first.transpose()?.map_or(self.start, |update| update.time);
         self.check_grid()
+    }
+
+    /// The dates of each listing's candles of a day or more. They are left out where no candle can move.
+    fn periods(
+        &self,
+        fits: &[Option<SessionFit>],
+        dated_by: Option<DatedBy>,
+    ) -> Result<Vec<Vec<Period>>> {
+        let may_move = |index: usize| {
+            fits[index].is_none()
+                && self.readings[index].lacks_close_times
+                && self.listings[index].candle_ns >= SEVERAL_DAYS_NS_MIN
+        };
+        let mut of_coins = vec![Vec::new(); fits.len()];
+        if (0..fits.len()).any(may_move) {
+            self.scan("finding the periods", |update| {
+                if may_move(update.listing) && is_daily_or_longer(update.time, last_time(update)) {
+                    of_coins[update.listing].push(update.time..last_time(update));
+                }
+            })?;
+        }
+        let datings = Vec::from_iter(fits.iter().enumerate().map(|(index, fit)| Dating {
+            symbol: &self.listings[index].symbol,
+            candles: fit.as_ref().map_or(&of_coins[index], |fit| &fit.long_candles),
+            calendar: fit.as_ref().map(|fit| &*fit.calendar),
+            has_local_times: self.has_local_times,
+            reading: &self.readings[index],
+        }));
+        let moves_shorter_candles = fits.iter().flatten().any(|fit| fit.end_dating.is_some());
+        candle_dates::periods_of_all(&datings, dated_by, moves_shorter_candles)
+    }
+
+    /// The end and the changes of the ticks move with the candles.
+    fn follow_moved_candles(&mut self) -> Result<()> {
+        let mut end = None;
+        self.scan("finding the end", |update| {
+            if !update.is_of_contract() {
+                end = end.max(Some(last_time(update)));
+            }
+        })?;
+        self.moved_end = end;
+        let moved = self.listings.iter().zip(&self.end_dated).filter(|(_, dated)| dated.is_some());
+        if let Some(symbols) = first_and_others(moved.map(|(listing, _)| &listing.symbol)) {
+            self.notes.push(format!(
+                "the candles of {symbols} are dated by their end, so each begins before its date"
+            ));
+        }
+        self.find_ticks()
     }
 
     /// `None` unless the listing is played as a stock.
@@ -314,6 +393,11 @@ impl Recording {
         let from = if self.contracts.is_some() { Stamp(0) } else { from };
         let mut updates: UpdateIterator =
             Box::new(MergedUpdates::new(self.lanes(from, played_from)?, count));
+        // The depth follows the volume across all parts, as it does across the files of one part.
+        if let Some(played_from) = played_from.filter(|_| !self.has_mixed_books) {
+            let listings = (0..count).map(|index| self.with_recorded_tick(index));
+            updates = with_depth(updates, listings, self.shape, played_from);
+        }
         updates = Box::new(WithGaps::new(updates, &self.listings));
         if let Some(played_from) = played_from
             && self.listings.iter().any(|it| it.candle_ns > 0)
@@ -342,6 +426,13 @@ impl Recording {
         Ok(MergedUpdates::new(vec![Lane::of_all(updates, count)], count))
     }
 
+    /// A listing with the tick that it has before its prices are adjusted.
+    fn with_recorded_tick(&self, index: usize) -> Listing {
+        let listing = &self.listings[index];
+        let recorded = self.recorded_ticks.get(index).copied();
+        Listing { tick: recorded.unwrap_or(listing.tick), ..listing.clone() }
+    }
+
     fn lanes(&self, from: Stamp, played_from: Option<Stamp>) -> Result<Vec<Lane>> {
         let is_futures = self.contracts.is_some();
         let lanes = self.parts.iter().map(|it| {
@@ -349,13 +440,16 @@ impl Recording {
             let has_trades = listings.iter().any(|listing| listing.detail == Detail::Trades);
             let sessions_of = |index: &Option<usize>| self.sessions((*index)?).cloned();
             let sessions = Vec::from_iter(it.listing_indices.iter().map(sessions_of));
+            let end_dated_of = |index: &Option<usize>| self.end_dated.get((*index)?)?.clone();
+            let end_dated = Vec::from_iter(it.listing_indices.iter().map(end_dated_of));
             let updates_from = |from| {
                 let recorded = self.adjusted(Arc::clone(&it.part).updates(from)?, it);
-                anyhow::Ok(InSessions::wrap(recorded, listings, sessions))
+                anyhow::Ok(InSessions::wrap(recorded, listings, sessions, end_dated))
             };
             // No part can seek to the candle that is open at a time.
             let flow: UpdateIterator = match played_from.filter(|_| has_trades) {
-                Some(played_from) => {
+                // Only the part knows whether its book is computed.
+                Some(played_from) if self.has_mixed_books => {
                     let with_ticks =
                         listings.iter().zip(&it.listing_indices).map(|(own, index)| Listing {
                             ticks: index
@@ -364,6 +458,7 @@ impl Recording {
                         });
                     with_depth(updates_from(0)?, with_ticks, self.shape, played_from)
                 }
+                Some(_) => updates_from(0)?,
                 None => updates_from(from.0)?,
             };
             let is_played = move |it: &Result<MarketUpdate>| {
@@ -402,6 +497,7 @@ impl Recording {
             let mut reading = self.reading(index, options, findings);
             let mut adjustment = Adjustment::new(corporate_actions::find(&mut reading.files)?);
             let listing = &mut self.listings[index];
+            self.recorded_ticks.push(listing.tick);
             let has_actions =
                 !adjustment.is_empty() || corporate_actions::are_named(&reading.files);
             ensure!(
@@ -411,7 +507,7 @@ impl Recording {
                 Escaped(&listing.symbol)
             );
             if !adjustment.is_empty() {
-                adjusted_symbols.push(Escaped(&listing.symbol).to_string());
+                adjusted_symbols.push(listing.symbol.clone());
             }
             if options.is_for_conversion {
                 adjustment = Adjustment::default();
@@ -427,10 +523,9 @@ impl Recording {
             adjustments.push(adjustment);
         }
         self.adjustments = Arc::new(adjustments);
-        if let Some(first) = adjusted_symbols.first() {
-            let others = if adjusted_symbols.len() > 1 { " and other symbols" } else { "" };
+        if let Some(symbols) = first_and_others(adjusted_symbols.iter()) {
             self.notes.push(format!(
-                "the prices of {first}{others} are adjusted for dividends and splits; --no-adjust plays them as traded"
+                "the prices of {symbols} are adjusted for dividends and splits; --no-adjust plays them as traded"
             ));
         }
         Ok(())
@@ -440,13 +535,15 @@ impl Recording {
     fn reading(&self, index: usize, options: &Options, findings: &mut Findings) -> Reading {
         let listing = &self.listings[index];
         let mut files = findings.days.remove(&bare(&listing.symbol)).unwrap_or_default();
-        let mut has_yahoo_weeks = findings.with_yahoo_weeks.contains(&bare(&listing.symbol));
+        let mut has_vendor_weeks = findings.with_vendor_weeks.contains(&bare(&listing.symbol));
+        let mut lacks_close_times = findings.without_close_times.contains(&bare(&listing.symbol));
         let mut lacks_originals = false;
         for (part, named) in self.parts.iter().enumerate() {
             let mut indices = named.listing_indices.iter();
             let Some(own) = indices.position(|own| *own == Some(index)) else { continue };
             let converted = named.part.reading(own);
-            has_yahoo_weeks |= converted.has_yahoo_weeks;
+            has_vendor_weeks |= converted.has_vendor_weeks;
+            lacks_close_times |= converted.lacks_close_times;
             lacks_originals |= converted.lacks_originals;
             for file in converted.files {
                 files.push(FileDays { name: named.name.clone(), converted_to: Some(part), ..file });
@@ -455,6 +552,7 @@ impl Recording {
         let can_be_scaled = listing.detail == Detail::Trades && listing.multiplier == 1;
         if !can_be_scaled || options.adjust == Adjust::Never {
             files.clear();
+            lacks_originals = false;
         }
         for file in &mut files {
             file.may_be_raw |= options.adjust == Adjust::AlsoByJumps;
@@ -462,7 +560,8 @@ impl Recording {
         Reading {
             has_local_times: findings.has_local_times && !findings.has_other_times,
             lacks_originals,
-            has_yahoo_weeks,
+            has_vendor_weeks,
+            lacks_close_times,
             files,
         }
     }
@@ -494,7 +593,7 @@ impl Recording {
     fn renamed(mut self, symbol: &str, options: &Options) -> Recording {
         for listing in &mut self.listings {
             (listing.base, listing.quote) =
-                options.assets(symbol).unwrap_or_else(|| assets(symbol));
+                options.assets(symbol).unwrap_or_else(|| options.usual_assets(symbol));
             (listing.symbol, listing.exchange_info) = (symbol.to_owned(), None);
         }
         self
@@ -562,17 +661,15 @@ impl Recording {
     fn find_ticks(&mut self) -> Result<()> {
         let is_constant = matches!(self.parts.as_slice(), [only] if only.part.has_constant_ticks());
         let new_finder = if is_constant { TickFinder::with_one_tick } else { TickFinder::new };
-        let finder =
-            |listing: &Listing| (listing.detail == Detail::Trades).then(|| new_finder(listing));
-        let mut finders = Vec::from_iter(self.listings.iter().map(finder));
+        let finders = self.listings.iter().enumerate().map(|(index, listing)| {
+            let is_adjusted = self.adjustments.get(index).is_some_and(|own| !own.is_empty());
+            (listing.detail == Detail::Trades && !is_adjusted).then(|| new_finder(listing))
+        });
+        let mut finders = Vec::from_iter(finders);
         if !is_constant && finders.iter().any(Option::is_some) {
-            let mut progress = Progress::new("finding the ticks", true);
-            // Damage ends this where it will end the replay.
-            let updates = MergedUpdates::new(self.lanes(Stamp(0), None)?, self.listings.len());
-            for (update, count) in updates.flatten().zip(1..) {
-                progress.count(count, "steps");
-                finders[update.listing].iter_mut().for_each(|finder| finder.follow(&update));
-            }
+            self.scan("finding the ticks", |update| {
+                finders[update.listing].iter_mut().for_each(|finder| finder.follow(update));
+            })?;
         }
         for (listing, finder) in self.listings.iter_mut().zip(finders) {
             listing.ticks = finder.map_or(Vec::new(), |finder| finder.finish(listing));
@@ -663,6 +760,13 @@ fn parts(files: Files, options: &Options, findings: &mut Findings) -> Vec<(Strin
         Some((name, part.map_err(|error| findings.rejections.push(error)).ok()?))
     });
     good.collect()
+}
+
+/// `ACME`, or `ACME and other symbols`.
+fn first_and_others<'a>(mut symbols: impl Iterator<Item = &'a String>) -> Option<String> {
+    let first = Escaped(symbols.next()?);
+    let others = if symbols.next().is_some() { " and other symbols" } else { "" };
+    Some(format!("{first}{others}"))
 }
 
 fn named(paths: &[PathBuf]) -> String {

@@ -5,14 +5,11 @@ use std::collections::BTreeSet;
 use std::ops::{Range, RangeInclusive};
 use std::sync::Arc;
 
-use anyhow::{Context, Result};
-use cli_support::escaped::Escaped;
-use feed::update::{Change, Listing, MarketUpdate};
+use feed::update::{Change, MarketUpdate};
 use protocol::calendar::TradingCalendar;
 use protocol::{InstrumentStatus, MILLISECOND_NS, MINUTE_NS, Quantity, Stamp};
 
-use crate::candle_dates::{DatedBy, Dating, EndDating, Period, is_daily_or_longer};
-use crate::part::Reading;
+use crate::candle_dates::{EndDating, Period, is_daily_or_longer};
 use crate::session_fit::{SessionFit, is_at_close, last_time};
 use crate::trading_days::{TradingDays, midnight};
 
@@ -37,31 +34,13 @@ pub struct Sessions {
 
 /// The sessions of each listing that has a fit. A stock is closed on each day of the recording on which it has no row.
 pub(crate) fn of_fits(
-    listings: &[Listing],
-    readings: &[Reading],
     fits: Vec<Option<SessionFit>>,
-    has_local_times: bool,
-    dated_by: Option<DatedBy>,
-) -> Result<Vec<Option<Sessions>>> {
-    let periods_of = |index: usize, fit: &SessionFit, dated_by, mondays_begin: bool| {
-        let mondays_begin = mondays_begin || readings[index].has_yahoo_weeks;
-        let dating = Dating { calendar: &fit.calendar, has_local_times, dated_by, mondays_begin };
-        dating.periods(&fit.long_candles)
-    };
-    let is_certain = Vec::from_iter(fits.iter().enumerate().map(|(index, fit)| {
-        fit.as_ref().is_none_or(|fit| periods_of(index, fit, None, false).is_ok())
-    }));
-    // Weeks that end on their Mondays then play late. If all listings do, none shows the future of another.
-    let mondays_begin = !is_certain.contains(&true);
-    // A flag that some listings need is not meant for the others, whose candles it could play early.
-    let is_flag_needed =
-        is_certain.contains(&false) || fits.iter().flatten().any(|fit| fit.end_dating.is_some());
+    periods: Vec<Vec<Period>>,
+) -> Vec<Option<Sessions>> {
+    let mut all = vec![None::<Sessions>; fits.len()];
     let mut stocks = Vec::new();
-    for (index, fit) in fits.into_iter().enumerate() {
+    for (index, (fit, periods)) in fits.into_iter().zip(periods).enumerate() {
         let Some(mut fit) = fit else { continue };
-        let dated_by = dated_by.filter(|_| !(is_flag_needed && is_certain[index]));
-        let periods = periods_of(index, &fit, dated_by, mondays_begin);
-        let periods = periods.with_context(|| Escaped(&listings[index].symbol).to_string())?;
         for period in &periods {
             let is_open = |date: &u32| !period.is_long || fit.calendar.trading_day(*date).is_some();
             fit.dates.extend((period.first..=period.last).filter(is_open));
@@ -71,7 +50,6 @@ pub(crate) fn of_fits(
     let first = stocks.iter().filter_map(|(_, fit, _)| fit.dates.first().copied()).min();
     let last = stocks.iter().filter_map(|(_, fit, _)| fit.dates.last().copied()).max();
     let span = first.unwrap_or(0)..=last.unwrap_or(0);
-    let mut all = vec![None::<Sessions>; listings.len()];
     for (index, fit, periods) in stocks {
         let mut sessions = Sessions::new(fit, periods, span.clone());
         // Most stocks of a recording have the same days.
@@ -80,7 +58,7 @@ pub(crate) fn of_fits(
         }
         all[index] = Some(sessions);
     }
-    Ok(all)
+    all
 }
 
 impl Sessions {

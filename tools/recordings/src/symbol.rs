@@ -15,13 +15,55 @@ use crate::interval::Interval;
 pub(crate) const SYMBOLS_MAX: usize = 20_000;
 /// Words in the names of files that are neither a ticker nor a base asset.
 const COMMON_WORDS: &[&str] = &[
-    "ALL", "BARS", "BINANCE", "BITFINEX", "BITSTAMP", "BYBIT", "CANDLES", "COINBASE", "CSV",
-    "DAILY", "DATA", "EXPORT", "FUTURES", "GEMINI", "HISTORY", "HOURLY", "KLINES", "KRAKEN",
-    "KUCOIN", "MINUTE", "MY", "NEW", "OHLC", "OHLCV", "OKX", "OLD", "PART", "PRICE", "PRICES",
-    "QUOTES", "RAW", "SAMPLE", "SPOT", "TEST", "TICKS", "TRADES", "TRAIN", "WEEKLY",
+    "ALL",
+    "BARS",
+    "BINANCE",
+    "BITFINEX",
+    "BITSTAMP",
+    "BYBIT",
+    "CANDLES",
+    "COINBASE",
+    "CSV",
+    "DAILY",
+    "DATA",
+    "EXPORT",
+    "FUTURES",
+    "GEMINI",
+    "HISTORICAL",
+    "HISTORY",
+    "HOURLY",
+    "KLINES",
+    "KRAKEN",
+    "KUCOIN",
+    "MINUTE",
+    "MONTHLY",
+    "MY",
+    "NEW",
+    "OHLC",
+    "OHLCV",
+    "OKX",
+    "OLD",
+    "PART",
+    "PRICE",
+    "PRICES",
+    "QUOTES",
+    "RAW",
+    "SAMPLE",
+    "SPOT",
+    "STOCKS",
+    "TEST",
+    "TICKS",
+    "TRADES",
+    "TRAIN",
+    "WEEKLY",
 ];
 /// Quote assets that English words end in.
 const WORD_ENDINGS: [&str; 6] = ["ARS", "CAD", "COP", "RON", "RUB", "TRY"];
+/// Quote assets in which no stock is priced.
+const COIN_QUOTES: [&str; 10] =
+    ["BGB", "BNB", "BTC", "DAI", "DOGE", "ETH", "PAX", "SOL", "TRX", "XRP"];
+/// The longest tickers are those of India.
+const TICKER_LETTERS_MAX: usize = 12;
 /// How many folders above a file may have its symbol as their name.
 const FOLDERS_MAX: usize = 3;
 
@@ -39,6 +81,8 @@ pub struct Options {
     pub date_order: Option<DateOrder>,
     /// The kinds and columns of tables; by default they are recognized.
     pub tables: Vec<TableStatement>,
+    /// The user has said that the files are of stocks.
+    pub are_stocks: bool,
     pub adjust: Adjust,
     /// The recording will only be converted. It keeps its dividends and splits apart from its prices.
     pub is_for_conversion: bool,
@@ -81,6 +125,19 @@ impl Options {
         let (base, quote) = given.find_map(|given| pair(given).split_once('/'))?;
         Some((normalized(base), normalized(quote)))
             .filter(|it| !it.0.is_empty() && !it.1.is_empty())
+    }
+
+    /// Base and quote as the symbol shows them. Tickers such as GBTC, IRON and HYUNDAI only look like pairs.
+    pub(crate) fn usual_assets(&self, symbol: &str) -> (String, String) {
+        let (base, quote) = assets(symbol);
+        if !self.are_stocks || symbol != format!("{base}{quote}") {
+            return (base, quote);
+        }
+        let is_priced_in_coin = COIN_QUOTES.contains(&quote.as_str()) && !is_quote(&base);
+        if is_priced_in_coin || one_word(&[symbol]).is_none() {
+            return (symbol.to_owned(), "USD".to_owned());
+        }
+        (base, quote)
     }
 }
 
@@ -241,6 +298,47 @@ pub(crate) fn ticker_in_name(name: &str) -> Option<String> {
     let word = name.split(|it: char| !it.is_alphanumeric()).next()?;
     let is_ticker = (2..=5).contains(&word.len()) && word.bytes().all(|it| it.is_ascii_uppercase());
     (is_ticker && !COMMON_WORDS.contains(&word)).then(|| word.to_owned())
+}
+
+/// The less usual tickers in `T.csv`, `MARUTI_1d.csv`, `^GSPC.csv`, `M&M.NS.csv` or `7203.T.csv`.
+pub(crate) fn any_ticker_in_name(name: &str) -> Option<String> {
+    let is_capitals = |word: &str, others: &str| {
+        (1..=TICKER_LETTERS_MAX).contains(&word.len())
+            && word.chars().all(|letter| letter.is_ascii_uppercase() || others.contains(letter))
+    };
+    let name = name.trim_start_matches('^');
+    // Before Yahoo's code of an exchange, a ticker may have digits.
+    if let Some((ticker, rest)) = name.split_once('.')
+        && let Some((exchange, _)) = rest.split_once(['.', '_', '-', ' '])
+        && exchange.len() <= 3
+        && exchange != "CSV"
+        && is_capitals(exchange, "")
+        && is_capitals(ticker, "&-0123456789")
+    {
+        return Some(normalized(ticker)).filter(|ticker| !ticker.is_empty());
+    }
+    let word = name.split(|letter: char| !letter.is_alphanumeric() && letter != '&').next()?;
+    let is_ticker = is_capitals(word, "&") && !COMMON_WORDS.contains(&word);
+    Some(normalized(word)).filter(|ticker| is_ticker && !ticker.is_empty())
+}
+
+/// The ticker in `aapl.us.txt`, `PETR4.csv` or `ALL.csv`, for a stock of which nothing else says the symbol.
+pub(crate) fn first_word_of_name(name: &str) -> Option<String> {
+    let word = name.split(|letter: char| !letter.is_ascii_alphanumeric()).next()?;
+    let ticker = word.to_ascii_uppercase();
+    let is_common = word != ticker && COMMON_WORDS.contains(&ticker.as_str());
+    ((1..=TICKER_LETTERS_MAX).contains(&ticker.len()) && !is_common).then_some(ticker)
+}
+
+/// The coin in `Bitcoin Cash_1_1_2024-2_1_2024_historical_data_coinmarketcap.csv`. Its rows do not have its ticker.
+pub(crate) fn coin_in_name(name: &str) -> Option<String> {
+    let (start, _) = name.split_once("_historical_data_coinmarketcap")?;
+    let coin = normalized(start.split('_').next()?);
+    if coin.is_empty() {
+        return None;
+    }
+    // TRON is not T priced in RON.
+    Some(if split_symbol(&coin).is_some() { format!("{coin}_USD") } else { coin })
 }
 
 #[cfg(test)]

@@ -82,6 +82,20 @@ pub(crate) fn sessions_on(usual: &TradingCalendar, date: u32) -> Vec<Range<Stamp
     days.sessions(midnight(usual, date), midnight(usual, date + 1)).collect()
 }
 
+/// Whether these dates with rows are those of a coin, which trades on each day of the week. A stock may have a few rows
+/// on other weekdays than its usual ones. `None` if the dates are too few to show it.
+pub(crate) fn trades_all_week(dates: &BTreeSet<u64>) -> Option<bool> {
+    const DATES_MIN: usize = 10;
+    let has_half_its_share = |day: u64| {
+        let count = dates.iter().filter(|date| *date % 7 == day).count();
+        count > 0 && 2 * 7 * count >= dates.len()
+    };
+    if (0..7).all(has_half_its_share) {
+        return Some(true);
+    }
+    (dates.len() >= DATES_MIN).then_some(false)
+}
+
 pub(crate) fn opens_on_weekday(calendar: &TradingCalendar, date: u32) -> bool {
     calendar.entries_on(date.into()).any(|entry| entry.status == InstrumentStatus::Trading)
 }

@@ -51,7 +51,7 @@ pub struct Markets {
     /// Play the recording as stocks with these hours, as in Asia/Tokyo,09:00-11:30,12:30-15:30
     #[arg(long, value_name = "ZONE,OPEN-CLOSE,…", requires = "market", conflicts_with = "futures")]
     pub hours: Option<TradingHours>,
-    /// Whether a stock's candles are dated by their first or their last day or moment; default: as their dates show
+    /// Whether candles are dated by their first or their last day or moment; default: as their dates show
     #[arg(long, value_name = "first|last", requires = "market")]
     pub dated_by: Option<recordings::DatedBy>,
     #[command(flatten)]
@@ -104,9 +104,24 @@ impl Markets {
         Ok(())
     }
 
-    pub fn recording_options(&self, seed: u64, shape: BookShape) -> recordings::Options {
+    /// `stocks` is the flag `--stocks`.
+    pub fn recording_options(
+        &self,
+        seed: u64,
+        shape: BookShape,
+        stocks: bool,
+    ) -> recordings::Options {
         let Markets { from, to, futures: is_futures, .. } = *self;
-        recordings::Options { seed, shape, is_futures, from, to, ..self.read.to_options() }
+        let are_stocks = stocks || self.hours.is_some();
+        recordings::Options {
+            seed,
+            shape,
+            is_futures,
+            are_stocks,
+            from,
+            to,
+            ..self.read.to_options()
+        }
     }
 
     pub(crate) fn playback(&self) -> Playback {

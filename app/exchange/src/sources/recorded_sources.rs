@@ -53,7 +53,8 @@ pub(crate) fn open(
     );
     prepare_recorded(args, markets, config)?;
     let shape = markets.shape.over(config.local.book_shape);
-    let options = markets.recording_options(args.seed(), shape);
+    let options =
+        markets.recording_options(args.seed(), shape, args.stocks || args.has_stocks_file);
     let Opened { mut replay, mut defined, models } = if markets.is_generated() {
         open_generated(markets, demo_market, shape, config, signals)?
     } else {
@@ -153,7 +154,9 @@ fn open_files(
     if !markets.is_shifted() {
         let usual = match &markets.hours {
             Some(TradingHours(schedule)) => Some(**schedule),
-            None => are_stocks.then(|| recorded_stocks::usual_schedule(config)).transpose()?,
+            None => {
+                are_stocks.then(|| recorded_stocks::usual_schedule(Some(config))).transpose()?
+            }
         };
         let defined = define(recording.listings(), config)?;
         let reopen = &|zone| {
@@ -162,10 +165,14 @@ fn open_files(
         };
         let flags = StockFlags { usual, dated_by: markets.dated_by, reopen };
         schedules = recorded_stocks::fit_to_sessions(&mut recording, &defined, config, flags)?;
-    } else if plays_stocks {
-        let caveat = "The recording is shifted in time, so its stocks have no trading hours and no auctions.";
-        recording.add_caveat(caveat.to_owned());
+    } else {
+        recording.set_times(vec![None; recording.listings().len()], markets.dated_by)?;
+        if plays_stocks {
+            let caveat = "The recording is shifted in time, so its stocks have no trading hours and no auctions.";
+            recording.add_caveat(caveat.to_owned());
+        }
     }
+    recordings::check_dividends(&recording, plays_stocks)?;
     let mut replay = prepare_replay(recording, markets, config, signals)?;
     // The listings now have the prices at which the replay begins.
     let mut defined = define(&replay.listings, config)?;

@@ -123,3 +123,12 @@ fn candles_follow_a_converted_day_that_has_generated_levels() {
     assert!(both.described().iter().any(|it| it.starts_with("60000: whole, depth")));
     assert!(given("b", both.converted()).updates() == both.updates());
 }
+
+#[test]
+fn the_depth_goes_on_across_converted_files_as_across_their_originals() {
+    let busy = candles(20..40).replace("40.5", "40500.5");
+    let originals = given(CANDLES, candles(0..20)).and("BTCUSDT-1m-2024-02.csv", &busy);
+    let converted = given("a", given(CANDLES, candles(0..20)).converted())
+        .and("b", given(CANDLES, &busy).converted());
+    assert_eq!(converted.described(), originals.described());
+}

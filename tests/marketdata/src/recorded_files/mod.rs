@@ -83,7 +83,7 @@ impl Fixture {
 
     fn info(&self) -> String {
         let mut out = Vec::new();
-        if let Err(error) = info(&self.paths, &self.options, &mut out) {
+        if let Err(error) = info(&self.paths, &self.options, &|_, _| Ok(()), &mut out) {
             write!(out, "error: {error:#}").unwrap();
         }
         String::from_utf8(out).unwrap()

@@ -17,7 +17,7 @@ use crate::formats::Format;
 use crate::formats::row::{Name, Origin, Topic, UNKNOWN_VENUE};
 use crate::input::Input;
 use crate::part::Findings;
-use crate::symbol::{Options, SYMBOLS_MAX, assets, bare};
+use crate::symbol::{Options, SYMBOLS_MAX, bare};
 use crate::time::span;
 
 /// The time for which a recorded book stays valid after its file has ended.
@@ -129,7 +129,7 @@ impl Archives {
             .markets
             .iter()
             .zip(&archives.scales)
-            .map(|(it, scale)| it.listing(scale))
+            .map(|(it, scale)| it.listing(scale, options))
             .collect();
         findings.notes.extend(
             archives.markets.iter().zip(&archives.scales).filter_map(|(it, scale)| it.note(scale)),
@@ -312,9 +312,9 @@ impl Market {
             .then(|| format!("{symbol}: no snapshot: the book has only the levels that change"))
     }
 
-    fn listing(&self, scale: &Scale) -> Listing {
+    fn listing(&self, scale: &Scale, options: &Options) -> Listing {
         let Name { venue, market, symbol, .. } = self.name.clone();
-        let (base, quote) = assets(&symbol);
+        let (base, quote) = options.usual_assets(&symbol);
         let price = self.survey.price.and_then(|(_, price)| scale.price(price).ok()).unwrap_or(0);
         Listing {
             venue,

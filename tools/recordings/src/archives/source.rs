@@ -249,8 +249,12 @@ impl Source {
     fn describe(&self, options: &Options, scan: &mut Scan, findings: &mut Findings) {
         findings.has_local_times |= self.format.is_utc_assumed();
         findings.has_other_times |= !self.format.is_utc_assumed();
-        if self.format.has_yahoo_weeks() {
-            findings.with_yahoo_weeks.extend(self.names.iter().map(|name| bare(&name.symbol)));
+        let symbols = || self.names.iter().map(|name| bare(&name.symbol));
+        if self.format.has_vendor_weeks() {
+            findings.with_vendor_weeks.extend(symbols());
+        }
+        if self.format.lacks_close_times() {
+            findings.without_close_times.extend(symbols());
         }
         let lacks_sides = self.surveys.iter().any(|survey| survey.lacks_sides);
         for (applies, note) in

@@ -94,7 +94,8 @@ impl Encoder {
         }
         self.number(reading.lacks_originals.into());
         self.number(reading.has_local_times.into());
-        self.number(reading.has_yahoo_weeks.into());
+        self.number(reading.has_vendor_weeks.into());
+        self.number(reading.lacks_close_times.into());
         self.number(reading.files.len() as u128);
     }
 
@@ -260,12 +261,14 @@ impl Decoder {
     /// `next_original` reads the next frame of an original.
     pub(super) fn reading(
         &mut self,
+        version: u32,
         mut next_original: impl FnMut() -> Result<FileDays>,
     ) -> Result<Reading> {
         Ok(Reading {
             lacks_originals: self.flag()?,
             has_local_times: self.flag()?,
-            has_yahoo_weeks: self.flag()?,
+            has_vendor_weeks: self.flag()?,
+            lacks_close_times: version < 6 || self.flag()?,
             files: (0..self.number::<u64>()?).map(|_| next_original()).collect::<Result<_>>()?,
         })
     }

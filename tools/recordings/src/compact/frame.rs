@@ -14,7 +14,8 @@
 //!   version 2, the length of the longest candle; from version 3, the length of the shortest mark candle, then the
 //!   time ranges that have marks and those that have funding rates, each as a count and pairs of numbers; from
 //!   version 5, 1 or 0 for whether it comes from a file of an older version, whether the times had no zone and count
-//!   as UTC, and whether it has weeks from Yahoo; and the number of its frames of kind 5
+//!   as UTC, and whether it has weeks from Yahoo or Kraken; from version 6, likewise whether some candles had no close
+//!   time; from version 5, the number of its frames of kind 5
 //! - 5, next: an original file of a symbol that has columns of dividends or splits: the fields of `FileDays`, and then
 //!   those of each day as differences. The updates are not adjusted for them
 //! - 2: updates
@@ -31,8 +32,8 @@ use crc32c::{crc32c, crc32c_append};
 
 pub(super) const MAGIC: &[u8; 8] = b"OUTCRYMK";
 /// Version 2 adds candles, and listings without a book. Version 3 adds mark prices and funding rates,
-/// version 4 larger volumes, and version 5 how the originals were read.
-pub(super) const VERSION: u32 = 5;
+/// version 4 larger volumes, version 5 how the originals were read, and version 6 whether they had close times.
+pub(super) const VERSION: u32 = 6;
 pub(super) const LISTINGS: u32 = 1;
 pub(super) const UPDATES: u32 = 2;
 pub(super) const BOOKS: u32 = 3;

@@ -96,10 +96,15 @@ fn listings(file: &File, version: u32) -> Result<(Vec<Listing>, Vec<Reading>, Fr
         ensure!(listings.len() < SYMBOLS_MAX, "more than {SYMBOLS_MAX} symbols");
         listings.push(body.listing(version)?);
         readings.push(if version > 4 {
-            body.reading(&mut next_original)?
+            body.reading(version, &mut next_original)?
         } else {
             // Their Mondays have always begun their weeks.
-            Reading { lacks_originals: true, has_yahoo_weeks: true, ..Reading::default() }
+            Reading {
+                lacks_originals: true,
+                has_vendor_weeks: true,
+                lacks_close_times: true,
+                ..Reading::default()
+            }
         });
     }
     Ok((listings, readings, next))

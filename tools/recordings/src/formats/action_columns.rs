@@ -69,11 +69,8 @@ fn is_adjusted(columns: &Columns) -> bool {
 }
 
 fn day(table: &mut Table) -> Result<Day> {
-    let mut time = table.row_time(true)?;
-    if !table.has(Column::Time) {
-        time =
-            time.saturating_sub(table.shape.conventions.interval.map_or(0, |interval| interval.0));
-    }
+    let time = table.row_time(true)?;
+    let time = table.candle_start(time)?;
     let price = |column| table.price(column).map(in_our_units);
     Ok(Day {
         first: time,

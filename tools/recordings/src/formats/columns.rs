@@ -5,8 +5,9 @@ use std::collections::BTreeSet;
 use super::book_table::{self, Levels, is_list};
 use super::header::Header;
 use super::layout::{Column, Layout, Publisher};
+use super::number::is_number;
 use super::records::{shown, time_in};
-use super::vocabulary::means;
+use super::vocabulary::{is_capitalization, means};
 use crate::date::{WrittenTime, spreadsheet_day, with_slashes};
 
 /// A table of Binance's public data. Its rules apply only to a table with its own names.
@@ -69,6 +70,8 @@ pub(super) struct Columns {
     pub(super) is_venue_stated: bool,
     /// The time is a date of six digits.
     pub(super) has_short_dates: bool,
+    /// A market capitalization stands beside the volume, and nothing says that the volume is in the base asset.
+    pub(super) has_capitalization: bool,
     pub(super) levels: Levels,
     /// The value of the side that means a bid or a buying taker, if the usual words do not apply.
     pub(super) buy: Option<Vec<u8>>,
@@ -101,6 +104,7 @@ impl Columns {
             venue: None,
             is_venue_stated: header.is_stated(Column::Venue),
             has_short_dates: false,
+            has_capitalization: false,
             levels: Levels::new(),
             buy: None,
             names: header.written.clone(),
@@ -224,7 +228,15 @@ impl Columns {
 
     fn find_market(&mut self, header: &Header, row: &[&[u8]]) {
         let is_filled = |position: &usize| row.get(*position).is_none_or(|cell| !cell.is_empty());
-        self.set(Column::Symbol, header.find_all(Column::Symbol).find(is_filled));
+        // In CoinMarketCap's download, `name` has the number of the currency.
+        let is_currency_id = |position: usize| {
+            header.named("name") == Some(position)
+                && !header.is_stated(Column::Symbol)
+                && header.written.iter().any(|name| is_capitalization(name))
+                && row.get(position).is_some_and(|cell| is_number(cell))
+        };
+        let mut symbols = header.find_all(Column::Symbol).filter(|at| !is_currency_id(*at));
+        self.set(Column::Symbol, symbols.find(is_filled));
         self.set(Column::Market, header.find(Column::Market));
         // A long series of candles may go on at another venue. `divisions` rejects venues that overlap in time.
         if self.layout != Layout::Candles || header.is_stated(Column::Venue) {

@@ -4,10 +4,10 @@
 use std::collections::BTreeMap;
 
 use anyhow::{Context, Result, bail, ensure};
-use protocol::{MINUTE_NS, SECOND_NS};
+use protocol::{DAY_NS, MINUTE_NS, SECOND_NS};
 
 use super::layout::{Column, Layout, Publisher};
-use super::number::{DecimalMark, is_missing};
+use super::number::{DecimalMark, is_missing, is_number};
 use super::records::shown;
 use super::table::{Shape, Table};
 use super::{short_dates, yahoo};
@@ -15,6 +15,7 @@ use crate::date::{DateOrder, WrittenTime};
 use crate::input::Input;
 use crate::interval::Interval;
 use crate::symbol::Options;
+use crate::trading_days::trades_all_week;
 
 const SAMPLE_ROWS: usize = 300;
 /// If that many rows do not show the interval, as in a file of very many symbols, reading goes on up to here.
@@ -43,14 +44,23 @@ pub(super) fn infer(input: &Input, shape: &mut Shape, options: &Options) -> Resu
     shape.conventions.is_utc_assumed = spelling.has_local_times
         && options.timezone.is_none()
         && shape.columns.layout != Layout::Bands;
+    let mut is_stock = options.are_stocks;
     if is_candles {
         let candles = CandleTimes::of(&mut Table::open(input, shape.clone())?);
         candles.settle(input, shape, options)?;
+        if let Some(interval) = shape.conventions.interval {
+            shape.conventions.has_last_moments =
+                !shape.columns.has(Column::CloseTime) && candles.are_last_moments(interval);
+            shape.conventions.has_unix_weeks = candles.are_unix_weeks();
+            is_stock = candles.trade_all_week(interval).map_or(is_stock, |is_coin| !is_coin);
+        }
         shape.conventions.is_from_yahoo = yahoo::is_header(&shape.columns, &candles.first_volume);
         let ticker = shape.columns.symbol.as_deref();
         shape.conventions.is_coin =
             ticker.map_or_else(|| input.names().any(yahoo::is_coin), yahoo::is_coin);
     }
+    // The volume of a stock counts shares, also beside its capitalization.
+    shape.conventions.has_market_wide_volume = shape.columns.has_capitalization && !is_stock;
     Ok(())
 }
 
@@ -137,14 +147,15 @@ struct CandleTimes {
     /// The interval of Databento's schema.
     stated: Option<Interval>,
     first_volume: Vec<u8>,
-    rows: usize,
+    has_unix_times: bool,
+    times: Vec<u64>,
 }
 
 impl CandleTimes {
     fn of(table: &mut Table) -> CandleTimes {
         let (mut candles, mut times) =
             (CandleTimes::default(), BTreeMap::<Vec<u8>, Vec<u64>>::new());
-        while candles.rows < (SAMPLE_ROWS + times.len()).min(SAMPLE_ROWS_MAX)
+        while candles.times.len() < (SAMPLE_ROWS + times.len()).min(SAMPLE_ROWS_MAX)
             && table.advance(&mut 0).unwrap_or(false)
         {
             if (is_missing(table.cell(Column::Time)) && table.has(Column::Time))
@@ -169,10 +180,11 @@ impl CandleTimes {
     }
 
     fn add(&mut self, table: &Table, time: u64) {
-        if self.rows == 0 {
+        if self.times.is_empty() {
             self.first_volume = table.cell(Column::Volume).to_vec();
+            self.has_unix_times = is_number(table.cell(Column::Time));
         }
-        self.rows += 1;
+        self.times.push(time);
         self.stated = match table.cell(Column::RecordType) {
             b"32" => "1s".parse().ok(),
             b"33" => "1m".parse().ok(),
@@ -191,9 +203,28 @@ impl CandleTimes {
         }
     }
 
+    /// Whether each time is in the last second of a candle on the UTC grid, or in the last minute of a day.
+    fn are_last_moments(&self, Interval(length): Interval) -> bool {
+        let rest_max = if length == DAY_NS { MINUTE_NS } else { SECOND_NS };
+        (MINUTE_NS..=DAY_NS).contains(&length)
+            && self.times.iter().all(|time| length - time % length <= rest_max)
+    }
+
+    fn are_unix_weeks(&self) -> bool {
+        self.has_unix_times && self.times.iter().all(|time| time.is_multiple_of(7 * DAY_NS))
+    }
+
+    /// `None` if the rows do not show it.
+    fn trade_all_week(&self, interval: Interval) -> Option<bool> {
+        if interval.0 > DAY_NS {
+            return None;
+        }
+        trades_all_week(&self.times.iter().map(|time| time / DAY_NS).collect())
+    }
+
     /// Sets the interval, and drops a column of close times that does not agree with the open times.
     fn settle(&self, input: &Input, shape: &mut Shape, options: &Options) -> Result<()> {
-        if self.rows == 0 {
+        if self.times.is_empty() {
             return Ok(());
         }
         let named =

@@ -21,6 +21,8 @@ const TOO_EARLY: &str = "the clock begins in 1970: earlier candles are left out"
 const WIDENED: &str = "open or close is just outside low and high: such candles are widened";
 const QUOTE_VOLUME: &str =
     "Yahoo has the volume of a coin in the quote currency: it is converted at the close";
+const BESIDE_CAPITALIZATION: &str = "beside a market capitalization, the volume is in the quote currency: it is \
+     divided by the price. If it counts coins or shares, name the capitalization's column with `ignore=` in --table";
 const SWAPPED: &str =
     "the volumes in the base and the quote asset are swapped: such rows are corrected";
 const NO_VOLUME: &str =
@@ -89,12 +91,12 @@ impl TableReader {
         let is_ordered_by_id = publisher == Publisher::Binance && self.table.has(Column::Id);
         (row.name, row.id) = (name, is_ordered_by_id.then(|| self.id()).transpose()?);
         if self.table.cell(Column::Action) == b"T" && !self.lacks(Column::Price) {
-            let trade = self.trade()?;
+            let trade = self.trade(row.number)?;
             self.events.push_back(trade);
         }
         let event = match layout {
             Layout::Candles => self.candle(row)?,
-            Layout::Trades | Layout::AggregateTrades => self.trade()?,
+            Layout::Trades | Layout::AggregateTrades => self.trade(row.number)?,
             Layout::Quotes => self.top()?,
             Layout::BookChanges | Layout::Levels => self.level()?,
             Layout::Bands => self.band()?,
@@ -142,7 +144,7 @@ impl TableReader {
                 Column::OHLC.iter().any(|it| self.lacks(*it))
                     || [Column::Open, Column::High, Column::Low].iter().all(|column| is_zero(self.table.cell(*column)))
                     // Yahoo has no opens for the early years of an index.
-                    || (self.table.shape.conventions.is_from_yahoo && is_zero(self.table.cell(Column::Open)))
+                    || (is_zero(self.table.cell(Column::Open)) && self.may_be_from_yahoo())
             }
             (Layout::Trades, Publisher::Unknown | Publisher::Databento) | (Layout::Levels, _) => {
                 self.lacks(Column::Price)
@@ -154,6 +156,14 @@ impl TableReader {
                 is_missing(self.table.cell(Column::Time)) && layout.required().iter().all(is_empty)
             }
         }
+    }
+
+    /// Users rename the columns of a download.
+    fn may_be_from_yahoo(&self) -> bool {
+        let shape = &self.table.shape;
+        shape.conventions.is_from_yahoo
+            || shape.columns.has(Column::AdjustedClose)
+            || (shape.columns.has_header && yahoo::is_own_header(&shape.columns))
     }
 
     fn id(&self) -> Result<u64> {
@@ -172,28 +182,30 @@ impl TableReader {
             volume = in_quote;
             self.notes.add(row.number, SWAPPED);
         }
-        if self.has_quote_volume() {
-            volume =
-                (volume * (ONE / HALF_VOLUME_STEP) / prices[3]).saturating_mul(HALF_VOLUME_STEP);
-            self.notes.add(row.number, QUOTE_VOLUME);
-        }
+        let bought = given(Column::TakerBuyVolume).transpose()?;
+        let volume = self.in_base_asset(volume, prices[3], row.number);
         let half = volume / 2 / HALF_VOLUME_STEP * HALF_VOLUME_STEP;
-        let bought = given(Column::TakerBuyVolume).transpose()?.unwrap_or(half).min(volume);
+        let bought = bought.unwrap_or(half).min(volume);
         let interval = self.table.shape.conventions.interval;
         let interval = interval
             .context("the length of a candle is not known: give it, as in `--interval 1m`")?;
-        if !self.table.has(Column::Time) {
-            // The close time is rounded up to the start of the next candle.
-            let end = Interval::of_length(row.time).0;
-            row.time = end
-                .checked_sub(interval.0)
-                .filter(|it| *it > 0)
-                .context("the candle starts before 1970")?;
-        }
+        row.time = self.table.candle_start(row.time)?;
         Ok(Event::Candle { prices, volume, bought, until: self.close_time(row.time, interval)? })
     }
 
-    fn has_quote_volume(&self) -> bool {
+    fn in_base_asset(&mut self, volume: u128, price: u128, number: u64) -> u128 {
+        if self.table.shape.conventions.has_market_wide_volume {
+            self.notes.add(number, BESIDE_CAPITALIZATION);
+        } else if self.table.shape.columns.layout == Layout::Candles && self.is_coin_of_yahoo() {
+            self.notes.add(number, QUOTE_VOLUME);
+        } else {
+            return volume;
+        }
+        let steps = volume.saturating_mul(ONE / HALF_VOLUME_STEP).checked_div(price);
+        steps.unwrap_or(0).saturating_mul(HALF_VOLUME_STEP)
+    }
+
+    fn is_coin_of_yahoo(&self) -> bool {
         let (table, conventions) = (&self.table, &self.table.shape.conventions);
         conventions.is_from_yahoo
             && match table.cell(Column::Symbol) {
@@ -242,7 +254,7 @@ impl TableReader {
         })
     }
 
-    fn trade(&mut self) -> Result<Event<u128>> {
+    fn trade(&mut self, number: u64) -> Result<Event<u128>> {
         let table = &self.table;
         let taker = if table.has(Column::IsBuyerMaker) {
             Some(if table.read(Column::IsBuyerMaker, flag)? { Side::Sell } else { Side::Buy })
@@ -255,7 +267,7 @@ impl TableReader {
             0 => table.price_at(table.shape.columns.position(Column::Price))?,
             _ => table.price(Column::Price)?,
         };
-        Ok(Event::Trade { taker, price, quantity })
+        Ok(Event::Trade { taker, price, quantity: self.in_base_asset(quantity, price, number) })
     }
 
     fn ticker(&self) -> Result<Event<u128>> {

@@ -49,7 +49,10 @@ use protocol::DAY_NS;
 use crate::corporate_actions::FileDays;
 use crate::input::Input;
 use crate::interval::Interval;
-use crate::symbol::{Options, in_folders, in_name, ticker_in_name};
+use crate::symbol::{
+    Options, any_ticker_in_name, coin_in_name, first_word_of_name, in_folders, in_name,
+    ticker_in_name,
+};
 pub(crate) use bad_rows::BAD_ROW;
 use bad_rows::WithoutBadRows;
 use columns::Columns;
@@ -187,10 +190,20 @@ impl Format {
         Ok(())
     }
 
-    /// Whether it has candles of more than a day under Yahoo's own header.
-    pub(crate) fn has_yahoo_weeks(&self) -> bool {
-        self.interval().is_some_and(|interval| interval.0 > DAY_NS)
-            && self.shape().is_some_and(|shape| yahoo::is_own_header(&shape.columns))
+    /// Whether it has candles of more than a day under Yahoo's own header, or with the times of Kraken's weeks.
+    pub(crate) fn has_vendor_weeks(&self) -> bool {
+        let Some(Shape { columns, conventions, .. }) = self.shape() else { return false };
+        conventions.interval.is_some_and(|interval| interval.0 > DAY_NS)
+            && (yahoo::is_own_header(columns) || conventions.has_unix_weeks)
+    }
+
+    /// Whether it has candles, and does not say whether their time is their start or their end.
+    pub(crate) fn lacks_close_times(&self) -> bool {
+        let Some(Shape { columns, conventions, .. }) = self.shape() else { return false };
+        let is_known = columns.has(Column::CloseTime)
+            || columns.has(Column::RecordType)
+            || conventions.has_last_moments;
+        self.is_candles() && !is_known
     }
 
     pub(crate) fn has_action_columns(&self) -> bool {
@@ -206,7 +219,14 @@ impl Format {
         }
         let in_header = columns.and_then(|it| it.symbol.clone());
         let found = in_header.or_else(|| symbol_in_path(input, self.is_of_unknown_origin()));
-        found.map_or_else(|| options.only_symbol(), Ok).map(Some)
+        // In an archive, the name of the whole would be that of all its files.
+        let name = input.names().next().filter(|_| self.is_of_unknown_origin());
+        if let Some(symbol) = found.or_else(|| any_ticker_in_name(name?)) {
+            return Ok(Some(symbol));
+        }
+        let of_stock = name.filter(|_| options.are_stocks && self.is_candles());
+        let given = options.only_symbol();
+        given.or_else(|error| of_stock.and_then(first_word_of_name).ok_or(error)).map(Some)
     }
 
     /// The lines in which `market info` shows how a table is read. `guesses` are those of the caller.
@@ -219,7 +239,13 @@ impl Format {
             || columns.has(Column::CloseTime)
             || columns.has(Column::RecordType);
         if let Some(interval) = conventions.interval.filter(|_| !is_given) {
-            guesses.push(format!("a candle begins at its time, and lasts {interval}"));
+            guesses.push(if conventions.has_last_moments {
+                format!("a candle ends at its time, and lasts {interval}")
+            } else if interval.0 > DAY_NS {
+                format!("a candle lasts {interval}")
+            } else {
+                format!("a candle begins at its time, and lasts {interval}")
+            });
         }
         if !columns.has(Column::Symbol) && columns.symbol.is_none() && options.symbols.is_empty() {
             guesses.push("the symbol, from the path".to_owned());
@@ -358,6 +384,7 @@ fn symbol_in_path(input: &Input, is_of_unknown_origin: bool) -> Option<String> {
     file_market::in_partition(input, Column::Symbol)
         .or_else(|| file_market::TradingViewName::of(input).map(|name| name.symbol))
         .or_else(|| input.names().find_map(in_name))
+        .or_else(|| input.names().find_map(coin_in_name))
         .or_else(|| in_folders(&input.path))
         .or_else(|| input.names().find_map(ticker_in_name).filter(|_| is_of_unknown_origin))
         .or_else(|| {

@@ -42,6 +42,12 @@ pub(super) struct Conventions {
     /// Times of day have no zone, and none was given.
     pub(super) is_utc_assumed: bool,
     pub(super) interval: Option<Interval>,
+    /// The time of a candle is its last moment, such as 23:59:59.
+    pub(super) has_last_moments: bool,
+    /// The candles are weeks that are counted from the beginning of Unix time, a Thursday, as Kraken's are.
+    pub(super) has_unix_weeks: bool,
+    /// The volume stands beside the market capitalization of a coin, so it is in the quote currency.
+    pub(super) has_market_wide_volume: bool,
     pub(super) is_from_yahoo: bool,
     /// The ticker in the header, or else the name of the file, is that of a coin at Yahoo.
     pub(super) is_coin: bool,
@@ -175,6 +181,20 @@ impl Table {
         let is_descending = self.last.is_some_and(|(last, was)| time < last || time == last && was);
         self.last = Some((time, is_descending));
         Ok(time)
+    }
+
+    /// When the candle with this [`Table::row_time`] begins.
+    pub(super) fn candle_start(&self, time: u64) -> Result<u64> {
+        let Conventions { interval, has_last_moments, .. } = self.shape.conventions;
+        let start = match interval {
+            // The close time is rounded up to the start of the next candle.
+            Some(interval) if !self.has(Column::Time) => {
+                interval.before(Interval::of_length(time).0)
+            }
+            Some(interval) if has_last_moments => Some(time - time % interval.0),
+            _ => Some(time),
+        };
+        start.filter(|start| *start > 0).context("the candle starts before 1970")
     }
 
     /// The earliest and the latest UTC time that a cell can mean.

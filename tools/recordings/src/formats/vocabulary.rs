@@ -160,6 +160,12 @@ pub(super) fn means(name: &str, column: Column) -> bool {
     roles(name).iter().any(|(role, _)| role.column == column)
 }
 
+/// Whether a column has a market capitalization, as `Market Cap` and `market_cap_usd` do.
+pub(super) fn is_capitalization(name: &str) -> bool {
+    let name = plain(name);
+    name.starts_with("mcap") || ["marketcap", "mktcap"].iter().any(|word| name.contains(word))
+}
+
 /// Reduces `<OPEN>`, `1. open` and `open/开盘` to `open`.
 pub(super) fn plain(name: &str) -> String {
     let name = match name.split_once(". ") {

@@ -5,10 +5,13 @@ use super::columns::Columns;
 use super::layout::{Column, Layout, Publisher};
 use super::number::{ONE, quantity};
 use super::sample::{Sample, is_usual};
-use super::vocabulary::{means, plain};
+use super::vocabulary::{is_capitalization, means, plain};
 
 /// Parts of the names of columns with the traded value.
 const VALUE_WORDS: [&str; 7] = ["quote", "turnover", "amount", "notional", "value", "usd", "eur"];
+/// A volume whose name has other words may name the base asset, as `Volume BTC` does.
+const NEUTRAL_WORDS: [&str; 10] =
+    ["volumes", "volume", "vol", "total", "traded", "24h", "quote", "usdt", "usd", "eur"];
 
 pub(super) fn check(reading: &mut Columns, sample: &Sample) {
     let role = match reading.layout {
@@ -41,9 +44,19 @@ pub(super) fn check(reading: &mut Columns, sample: &Sample) {
                 "`{name}` is `{other}` times the price, so `{other}` is played as the {role}"
             ));
         }
+    } else if is_beside_capitalization(reading, volume) {
+        reading.has_capitalization = true;
     } else if let Some(doubt) = doubt(reading, sample, volume) {
         reading.notes.push(format!("`{name}` is played as units of the base asset, but {doubt}"));
     }
+}
+
+/// The sites that list the capitalizations of coins add up the volumes of all their pairs, in the currency of the prices.
+fn is_beside_capitalization(reading: &Columns, volume: usize) -> bool {
+    let name = plain(reading.names.get(volume).map_or("", String::as_str));
+    let other_words = NEUTRAL_WORDS.iter().fold(name, |rest, word| rest.replace(word, ""));
+    other_words.is_empty()
+        && reading.unexplained().iter().any(|position| is_capitalization(&reading.names[*position]))
 }
 
 fn doubt(reading: &Columns, sample: &Sample, volume: usize) -> Option<String> {

@@ -2,10 +2,11 @@
 
 use super::columns::Columns;
 use super::layout::Column;
+use super::vocabulary::plain;
 
 const CURRENCIES: [&str; 7] = ["USD", "EUR", "GBP", "JPY", "CAD", "AUD", "INR"];
-/// Columns that only Yahoo and yfinance write.
-const OWN_COLUMNS: [&str; 2] = ["Adj Close", "Stock Splits"];
+/// Columns that only Yahoo and yfinance write, in any spelling.
+const OWN_COLUMNS: [&str; 2] = ["adjclose", "stocksplits"];
 
 /// Whether a ticker, or the name of a file, has a pair as in `BTC-USD`.
 pub(super) fn is_coin(name: &str) -> bool {
@@ -38,5 +39,5 @@ pub(super) fn is_header(columns: &Columns, first_volume: &[u8]) -> bool {
 
 fn has_own_columns(columns: &Columns) -> bool {
     columns.symbol.is_some()
-        || columns.names.iter().any(|name| OWN_COLUMNS.contains(&name.as_str()))
+        || columns.names.iter().any(|name| OWN_COLUMNS.contains(&plain(name).as_str()))
 }
