@@ -87,7 +87,7 @@ struct State {
     entries: NumberedList<(u64, Arc<Entry>), ENTRIES_MAX>,
     problems: Problems,
     knowledge: Knowledge,
-    /// The requests for the list of symbols since a client last named a symbol.
+    /// The requests for the list of symbols since a client last named a symbol, or did work that needs none.
     unused_lists: u64,
 }
 
@@ -259,14 +259,17 @@ impl RequestLog {
 impl LoggedRequest {
     pub fn finish(mut self, result: Result<&str, &ApiError>) {
         let mut state = self.log.state.lock();
-        if self.symbol.is_some() {
+        let kind = self.method.map(Method::kind);
+        // Libraries load the list before any request, also for a bot that only reads its balance or all prices.
+        let is_query =
+            matches!(kind, Some(Kind::AccountQuery | Kind::OrderQuery | Kind::PriceQuery));
+        if self.symbol.is_some() || is_query {
             state.unused_lists = 0;
         } else if self.method == Some(Method::ExchangeInfo) && result.is_ok() {
             state.unused_lists += 1;
         }
         match result {
             Ok(body) => {
-                let kind = self.method.map(Method::kind);
                 // These responses have a listen key or an API key.
                 let is_secret = matches!(kind, Some(Kind::ListenKey | Kind::Session));
                 self.entry.status = 200;

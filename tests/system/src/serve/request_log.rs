@@ -54,6 +54,12 @@ fn each_kind_of_problem_is_listed_with_its_count_and_the_next_step() {
     let server = Setting::demo(folder.path()).with(&["--no-bots"]).start();
     let own = server.demo_key("A");
     let mut bot = Bot::new(&server, &own);
+    let balance = format!("/api/v3/account?{}", bot.signer.signed(&[], sdk::unix_ms()));
+    for without_symbol in [balance.as_str(), "/api/v3/ticker/price"] {
+        bot.send("GET", "/api/v3/exchangeInfo").ok();
+        bot.send("GET", without_symbol).ok();
+        assert_eq!(problems(&server), [""; 0]);
+    }
     // This is a hint only for a bot that has placed no order.
     bot.send("GET", "/api/v3/exchangeInfo").ok();
     assert!(problems(&server)[0].starts_with(r#""symbol" 1 "if it misses its symbol"#));
