@@ -15,8 +15,8 @@ use store::segment::{LogKind, SegmentHeader};
 use store::snapshot::Payload;
 use store::{CursorKind, CursorsReader, Lock, ReaderSlots, SnapshotFacts, Snapshots};
 
-use crate::replay::replay;
-use node::offline::{Folder, load};
+use crate::replay::replay_silently;
+use node::offline::{Folder, UnconfirmedPolicy, load};
 
 /// Checks every frame, record, checksum and snapshot, and prints a line per check. Returns true if all is
 /// intact.
@@ -30,7 +30,21 @@ pub fn verify_with(
     check: impl FnOnce(&Folder, &mut dyn Write) -> Result<bool>,
     out: &mut dyn Write,
 ) -> Result<bool> {
-    let folder = &Folder::open(data)?;
+    verify_opened(|| Folder::open(data), check, out)
+}
+
+/// As [`verify`], for a caller that has stopped the node or copied its folder. It expects unconfirmed commands, so
+/// they cause no warning.
+pub fn verify_stopped(data: &Path, out: &mut dyn Write) -> Result<bool> {
+    verify_opened(|| Folder::open_with(data, UnconfirmedPolicy::Include), |_, _| Ok(true), out)
+}
+
+fn verify_opened(
+    open: impl Fn() -> Result<Folder>,
+    check: impl FnOnce(&Folder, &mut dyn Write) -> Result<bool>,
+    out: &mut dyn Write,
+) -> Result<bool> {
+    let folder = &open()?;
     let _retention = Lock::pause_retention(&folder.data_dir.log)?;
     let mut is_intact = verify_identity(folder, out)?;
     for kind in [LogKind::Commands, LogKind::Events] {
@@ -42,8 +56,7 @@ pub fn verify_with(
     is_intact &= verify_views(folder, out)? & verify_archive(folder, out)? & check(folder, out)?;
     if can_replay {
         // Replays everything, which checks the engine's totals and compares both logs.
-        let mut quietly = Vec::new();
-        match replay(data, u64::MAX, true, &mut quietly) {
+        match open().and_then(|folder| replay_silently(&folder)) {
             Ok(outcome) => writeln!(out, "replay: {outcome}, equal to the event log")?,
             Err(error) => {
                 is_intact = false;

@@ -95,6 +95,11 @@ pub fn replay_as_story(data: &Path, to: u64, out: &mut dyn Write) -> Result<Outc
     replay_folder(&folder, begin, to, Some(Printer::Story(Box::new(StoryPrinter::new()))), out)
 }
 
+/// Like [`replay`] of the whole log, for a folder that is open. It prints nothing.
+pub(crate) fn replay_silently(folder: &Folder) -> Result<Outcome> {
+    replay_folder(folder, folder.beginning()?, u64::MAX, None, &mut std::io::sink())
+}
+
 fn replay_folder(
     folder: &Folder,
     begin: ReplayStart,
