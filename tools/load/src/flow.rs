@@ -102,6 +102,8 @@ pub(super) struct Flow {
     names: Option<String>,
     /// Set if cancels have such an id too, and all requests this `recvWindow`.
     window_ms: Option<u64>,
+    /// Set by [`Flow::send_only_probes`].
+    has_only_probes: bool,
 }
 
 impl Flow {
@@ -121,6 +123,7 @@ impl Flow {
             open_orders_max: options.open_orders_max,
             names: options.recorder.as_ref().map(|_| format!("load-{run}-")),
             window_ms: None,
+            has_only_probes: false,
         }
     }
 
@@ -128,6 +131,14 @@ impl Flow {
     pub(super) fn name_all_requests(&mut self, name: &str, window_ms: u64) {
         self.names = Some(format!("{name}-"));
         self.window_ms = Some(window_ms);
+    }
+
+    /// Makes each request an IOC bid at its symbol's price. Below the market it expires, and changes no book.
+    pub(super) fn send_only_probes(&mut self, symbols: &[LoadSymbol]) {
+        self.has_only_probes = true;
+        for (requests, symbol) in self.requests.iter_mut().zip(symbols) {
+            requests.trade.fill(place(symbol, Side::Buy, TimeInForce::Ioc, symbol.price));
+        }
     }
 
     /// After missed user data, it is not known which orders near the mid price are open. They are canceled later.
@@ -143,6 +154,9 @@ impl Flow {
     #[inline]
     pub(super) fn choose(&mut self, account: usize) -> WrittenOrder {
         let symbol = self.random.below(self.requests.len() as u64) as usize;
+        if self.has_only_probes {
+            return WrittenOrder { kind: Kind::Trade, symbol, order_id: 0 };
+        }
         let wanted = match self.random.below(100) {
             pick if pick < RESTING_PERCENT => Kind::Rest,
             pick if pick < RESTING_PERCENT + CANCEL_PERCENT => Kind::Cancel,
@@ -488,6 +502,18 @@ mod tests {
             assert!((45..=55).contains(&(far + near)), "seed {seed}: {counts:?}");
             assert!((25..=35).contains(&cancel), "seed {seed}: {counts:?}");
             assert!((15..=25).contains(&trade), "seed {seed}: {counts:?}");
+        }
+    }
+
+    #[test]
+    fn a_probe_is_a_bid_at_the_given_price_that_never_rests() {
+        let mut flow = flow(1);
+        flow.send_only_probes(&symbols());
+        for number in 0..100 {
+            let (written, request) = next(&mut flow, 0, number);
+            let parameters = &request["params"];
+            assert_eq!([&parameters["side"], &parameters["timeInForce"]], ["BUY", "IOC"]);
+            assert_eq!(parameters["price"], symbols()[written.symbol].price.to_string());
         }
     }
 

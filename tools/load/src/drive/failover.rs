@@ -5,6 +5,7 @@ mod connector;
 
 use std::time::{Duration, Instant};
 
+use rustc_hash::FxHashSet;
 use sdk::{Credentials, unix_ms};
 
 use super::outcome::{Outcome, ResponseReport};
@@ -40,6 +41,8 @@ pub struct FailoverOptions {
     pub rate: u64,
     /// Client order ids are `NAME-NUMBER`.
     pub name: String,
+    /// Every order is an IOC bid at its symbol's price, in place of the usual mix.
+    pub has_only_probes: bool,
 }
 
 /// Orders and cancels are numbered from 0. Times count from [`FailoverLoad::epoch`].
@@ -117,13 +120,15 @@ pub struct FailoverLoad {
     /// The orders of the schedule that were sent or skipped.
     scheduled: u64,
     skipped: u64,
+    /// The numbers of the orders in flight that are not of the schedule.
+    extra_orders: FxHashSet<u64>,
     /// The caller takes these.
     pub events: Vec<OrderEvent>,
 }
 
 impl FailoverLoad {
     pub fn open(options: &FailoverOptions) -> Result<FailoverLoad, LoadError> {
-        let FailoverOptions { nodes, credentials, symbols, rate, name } = options;
+        let FailoverOptions { nodes, credentials, symbols, rate, name, has_only_probes } = options;
         let first = nodes.first().ok_or(LoadError::Options("no nodes"))?;
         let load_options = LoadOptions {
             connections: credentials.len(),
@@ -134,6 +139,9 @@ impl FailoverLoad {
         };
         let mut driver = LoadDriver::open(load_options)?;
         driver.flow.name_all_requests(name, WINDOW_MS);
+        if *has_only_probes {
+            driver.flow.send_only_probes(symbols);
+        }
         driver.receiver.reports = Some(Vec::new());
         let account = |index: usize| Account {
             home: index % nodes.len(),
@@ -153,6 +161,7 @@ impl FailoverLoad {
                 .clamp(IN_FLIGHT_MIN, IN_FLIGHT_MAX),
             scheduled: 0,
             skipped: 0,
+            extra_orders: FxHashSet::default(),
             events: Vec::new(),
         })
     }
@@ -168,7 +177,8 @@ impl FailoverLoad {
 
     /// The number of scheduled orders that were sent, and are no longer in flight.
     pub fn completed(&self) -> u64 {
-        self.scheduled.saturating_sub(self.in_flight() + self.skipped)
+        let in_flight = self.in_flight().saturating_sub(self.extra_orders.len() as u64);
+        self.scheduled.saturating_sub(in_flight + self.skipped)
     }
 
     /// How long ago the next order was due.
@@ -217,7 +227,10 @@ impl FailoverLoad {
         let Some(index) = self.accounts.iter().position(is_there) else { return };
         if self.accounts[index].in_flight <= in_flight_max {
             for _ in 0..count {
-                self.send(index, unix_ms(), self.driver.elapsed_ns());
+                let number = self.driver.next;
+                if self.send(index, unix_ms(), self.driver.elapsed_ns()) {
+                    self.extra_orders.insert(number);
+                }
             }
             self.flush(index);
         }
@@ -307,6 +320,7 @@ impl FailoverLoad {
             }
             Err(_) => unknown(&entry, false),
         };
+        self.extra_orders.remove(&number);
         self.events.push(OrderEvent::Ended { number, at_ns: received_ns, result });
     }
 
@@ -320,6 +334,7 @@ impl FailoverLoad {
         let own = entries.filter(|entry| entry.account as usize == index);
         for entry in Vec::from_iter(own.take(account.in_flight as usize)) {
             let number = entry.number;
+            self.extra_orders.remove(&number);
             self.events.push(OrderEvent::Ended {
                 number,
                 at_ns,
