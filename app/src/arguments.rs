@@ -222,7 +222,8 @@ pub enum Drill {
     Failover(WithTargets<Failover>),
     /// Run your bot against a cluster while its nodes fail
     ///
-    /// Exits with 1 if the bot does not handle the failures correctly.
+    /// Exits with 1 if the bot does not handle the failures correctly, or if the exchange loses an order or
+    /// misses its RTO.
     Bot(Box<DrillBot>),
     /// Lose a site while trading, promote its standby, and switch back; print recovery time and loss
     ///
@@ -234,23 +235,18 @@ pub enum Drill {
 pub struct WithTargets<T: Args> {
     #[command(flatten)]
     pub drill: T,
-    /// Longest outage that passes, as in 500ms or 2s; default: 8.64s, a day's budget at 99.99 %
-    #[arg(long, value_name = "TIME", value_parser = target_time)]
-    rto: Option<Duration>,
+    #[command(flatten)]
+    outage: drill::RtoFlag,
     /// Most trading that a power failure without durability sync, or a forced promotion, may lose,
     /// as in 200ms; default: 0, and no limit for a forced promotion
-    #[arg(long, value_name = "TIME", value_parser = target_time)]
+    #[arg(long, value_name = "TIME", value_parser = drill::target_time)]
     rpo: Option<Duration>,
 }
 
 impl<T: Args> WithTargets<T> {
     pub fn targets(&self) -> drill::RecoveryTargets {
-        drill::RecoveryTargets { rto: self.rto, rpo: self.rpo }
+        drill::RecoveryTargets { rto: self.outage.rto, rpo: self.rpo }
     }
-}
-
-fn target_time(text: &str) -> Result<Duration, &'static str> {
-    duration::parse(text).ok_or("expected a time with its unit, such as 250ms or 1.5s")
 }
 
 #[derive(Debug, Args)]

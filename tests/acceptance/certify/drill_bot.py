@@ -1,4 +1,4 @@
-"""Bots for `outcry drill bot`: `drill_bot.py patient`, `resending` or `rejected`."""
+"""Bots for `outcry drill bot`: `drill_bot.py patient`, `steady`, `resending` or `rejected`."""
 
 import contextlib
 import hmac
@@ -37,6 +37,14 @@ def patient():
         with contextlib.suppress(OSError):
             send("GET", PATIENT_SECONDS, orderId=order["orderId"])
         time.sleep(0.5)
+
+
+def steady() -> None:
+    """Keeps sending bids that expire at once."""
+    while True:
+        with contextlib.suppress(OSError):
+            send("POST", PATIENT_SECONDS, side="BUY", type="LIMIT", timeInForce="IOC", quantity="0.001", price=40_000)
+        time.sleep(0.2)
 
 
 def resending():

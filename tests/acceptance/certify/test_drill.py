@@ -6,6 +6,8 @@ from pathlib import Path
 import pytest
 
 BOT = Path(__file__).with_name("drill_bot.py")
+# The speed of the machine must not decide a verdict.
+DRILL = ["outcry", "drill", "bot", "--every=3", "--rto=600s"]
 
 
 @pytest.mark.parametrize(
@@ -21,7 +23,7 @@ BOT = Path(__file__).with_name("drill_bot.py")
 @pytest.mark.xdist_group("one cluster at a time")
 def test_the_drill_judges_a_bot(run, tmp_path, bot, options, status, verdict):
     command = ["sh", "-c", f"getent ahostsv4 venue.test; echo start >> steps; exec python3 {BOT} {bot}"]
-    result = run("outcry", "drill", "bot", "--every=3", "--report=a.json", *options.split(), "--", *command)
+    result = run(*DRILL, "--report=a.json", *options.split(), "--", *command)
     assert result.returncode == status
     assert verdict in result.stdout + result.stderr
     assert "blocked venue.test (1 time)" in result.stdout
@@ -31,14 +33,15 @@ def test_the_drill_judges_a_bot(run, tmp_path, bot, options, status, verdict):
         is_development = {"development": True, "release": False}[report["conditions"]["build"]]
         assert ("cargo build --release" in result.stdout) == is_development
         assert report["scenarios"][0]["timeline"]
+        assert [(fault["lost"], fault["recovery"]["isMet"]) for fault in report["faults"]] == [(0, True)]
         assert report["unreachable"] == ["venue.test"]
         assert {file.read_text() for file in Path(report["runFiles"]).glob("*/steps")} == {"start\n"}
 
 
 @pytest.mark.xdist_group("one cluster at a time")
 def test_a_short_seller_passes(run):
-    flags = ["--every=3", "--runs=1", "--stocks", "--short-sales"]
-    result = run("outcry", "drill", "bot", *flags, "--", "python3", BOT.with_name("short_bot.py"))
+    flags = ["--runs=1", "--stocks", "--short-sales"]
+    result = run(*DRILL, *flags, "--", "python3", BOT.with_name("short_bot.py"))
     assert result.returncode == 0 and "passed: " in result.stdout
 
 

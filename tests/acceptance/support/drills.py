@@ -44,6 +44,7 @@ def run_failover(
         if "--fault=power" in command and "nothing to test" in progress:
             skip("cachestat", progress)
         assert document.exists(), f"the drill ended with status {process.returncode} and no report:\n{progress}"
+        assert "unconfirmed" not in progress, "the drill warns of its own faults"
         drill = Drill(process.returncode, printed, json.loads(document.read_text()), page.read_text())
     assert_guarantees(drill.report, may_lose_orders=possible_loss_us > 0)
     assert_verdict(drill, any("--rto" in str(word) for word in command), possible_loss_us)
@@ -72,6 +73,8 @@ def assert_verdict(drill: Drill, has_rto: bool, possible_loss_us: int) -> None:
         assert recovery["isMet"] == is_met, row
         assert row.endswith(" met" if is_met else " missed"), row
         assert f" {time_text(recovery['outageUs'])} " in row, recovery
+        assert f" {time_text(fault['downtimeUs'])} " in row, fault["downtimeUs"]
+        assert sum(fault["slowestRun"]["outageUs"]) == fault["downtimeUs"], "the chart has all outages"
         assert (f"\n! {title}: the outage" in drill.printed) == (not is_in_time), row
         is_passed &= is_met
     assert drill.status == (0 if is_passed else 1)

@@ -25,7 +25,9 @@ pub fn run_drill(drill: &mut Command) -> Value {
     let ended = drill.output().unwrap();
     let printed = String::from_utf8(ended.stdout).unwrap();
     // The test's output is shown if it fails.
-    println!("{}{printed}", String::from_utf8_lossy(&ended.stderr));
+    let progress = String::from_utf8_lossy(&ended.stderr);
+    println!("{progress}{printed}");
+    assert!(!progress.contains("WARN"), "the drill warns of its own faults");
     let [document, page] = files.map(|file| fs::read_to_string(file).expect("no report"));
     let report: Value = serde_json::from_str(&document).unwrap();
 
@@ -111,8 +113,9 @@ fn assert_row_says(is_met: bool, title: &str, row: &Value, printed: &str) {
     assert_eq!(row["recovery"]["isMet"], is_met, "{title}");
     let line = printed.lines().find(|line| line.starts_with(title)).expect(title);
     assert!(line.ends_with(if is_met { " met" } else { " missed" }), "{line}");
-    if let Some(outage_us) = row["recovery"]["outageUs"].as_u64() {
-        assert!(line.contains(&format!(" {} ", time_text(outage_us))), "{outage_us} us: {line}");
+    let figures = [&row["recovery"]["outageUs"], &row["downtimeUs"]];
+    for time_us in figures.into_iter().filter_map(Value::as_u64) {
+        assert!(line.contains(&format!(" {} ", time_text(time_us))), "{time_us} us: {line}");
     }
     assert_eq!(printed.contains(&format!("\n! {title}: the outage")), !is_met, "{title}");
 }

@@ -31,6 +31,9 @@ pub struct DrillReport<'a> {
     /// What was tested: for people, and as JSON.
     pub facts: Vec<Fact>,
     pub conditions: Value,
+    /// The exchange's outages and losses: as a section of the page, and as JSON.
+    pub faults_html: String,
+    pub faults_json: Value,
     pub status: Status,
     pub conclusion: String,
     pub is_strict: bool,
@@ -67,7 +70,8 @@ impl DrillReport<'_> {
         let report = Report {
             of_drill: Some((self.status, self.conclusion)),
             facts: self.facts,
-            conditions: Some(self.conditions),
+            drill_html: self.faults_html,
+            drill_fields: vec![("conditions", self.conditions), ("faults", self.faults_json)],
             command: self.command,
             verdicts: self.findings.iter().map(verdict).collect(),
             is_strict: self.is_strict,

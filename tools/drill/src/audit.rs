@@ -12,23 +12,40 @@ use protocol::{
 };
 use store::segment::LogKind;
 
-use node::offline::Folder;
+use node::offline::{Folder, UnconfirmedPolicy};
 use node::venue::VenueState;
 
-/// Reads the orders of these accounts from the folder of a node that has stopped.
-pub(super) fn read_orders(data: &Path, accounts: &[&str]) -> Result<Orders> {
-    let folder = Folder::open(data)?;
+/// What a log says about a bot.
+pub(super) struct BotOrders {
+    pub(super) orders: Orders,
+    /// The ids of the acknowledged orders that it lacks.
+    pub(super) missing: BTreeSet<u64>,
+}
+
+/// Reads the orders of these accounts from the folder of a node that has stopped, or from a copy.
+pub(super) fn read_orders(
+    data: &Path,
+    accounts: &[&str],
+    acknowledged: BTreeSet<u64>,
+) -> Result<BotOrders> {
+    // Only committed commands have events, so unconfirmed ones do not matter.
+    let folder = Folder::open_with(data, UnconfirmedPolicy::Include)?;
     let state = VenueState::of(&folder.latest()?);
     let id = |name: &&str| Some(state.accounts.get(&AccountName::new(name).ok()?)?.id);
-    let mut audit =
-        Audit { accounts: accounts.iter().filter_map(id).collect(), ..Audit::default() };
+    let mut audit = Audit {
+        accounts: accounts.iter().filter_map(id).collect(),
+        // Retention may have deleted the events that defined them.
+        symbols: state.symbols().map(|(id, symbol)| (id, symbol.as_str().to_owned())).collect(),
+        missing: acknowledged,
+        ..Audit::default()
+    };
     let mut outcome = Ok(());
     folder.scan(LogKind::Events, &mut |frame| {
         if outcome.is_ok() {
             outcome = audit.take(frame.payload);
         }
     })?;
-    outcome.map(|()| audit.orders)
+    outcome.map(|()| BotOrders { orders: audit.orders, missing: audit.missing })
 }
 
 #[derive(Debug, Default)]
@@ -36,6 +53,7 @@ struct Audit {
     accounts: BTreeSet<AccountId>,
     symbols: BTreeMap<InstrumentId, String>,
     orders: Orders,
+    missing: BTreeSet<u64>,
     /// The log time of the current command.
     time: Millis,
 }
@@ -51,9 +69,6 @@ impl Audit {
     fn observe(&mut self, event: &Event) {
         match event {
             Event::CommandBegan(began) => self.time = began.stamp.0 / 1_000_000,
-            Event::InstrumentDefined(it) => {
-                self.symbols.insert(it.instrument, it.definition.symbol.as_str().to_owned());
-            }
             Event::OrderAccepted(it) => self.accept(it.order, &it.request),
             Event::OrderAcceptedWithTerms(it) => {
                 self.accept(it.order, &it.request);
@@ -78,6 +93,7 @@ impl Audit {
     }
 
     fn accept(&mut self, id: OrderId, request: &OrderRequest) {
+        self.missing.remove(&id.0);
         if !self.accounts.contains(&request.account) {
             return;
         }
@@ -129,7 +145,11 @@ mod tests {
 
     #[test]
     fn an_audit_has_the_orders_of_the_bots_accounts_with_their_times() {
-        let mut audit = Audit { accounts: BTreeSet::from([AccountId(1)]), ..Audit::default() };
+        let mut audit = Audit {
+            accounts: BTreeSet::from([AccountId(1)]),
+            missing: BTreeSet::from([1, 2, 5]),
+            ..Audit::default()
+        };
         let closed = OrderClosed {
             order: OrderId(1),
             account: AccountId(1),
@@ -157,5 +177,6 @@ mod tests {
             audit.orders.values().map(|it| (it.id, &*it.client_id, it.accepted, it.closed));
         let expected = [(1, "a", 100, Some(200)), (3, "b", 200, None), (4, "a", 300, None)];
         assert_eq!(orders.collect::<Vec<_>>(), expected, "the other account is not looked at");
+        assert_eq!(audit.missing, BTreeSet::from([5]));
     }
 }

@@ -5,7 +5,7 @@ use std::io::Write;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use anyhow::{Result, ensure};
+use anyhow::{Context, Result, ensure};
 use bot_runner::problems::Problem;
 use certify::Status;
 use certify::drill_report::{DrillFinding, DrillReport};
@@ -14,16 +14,17 @@ use certify::judge::{
 };
 use certify::positions::ConditionalOrders;
 use certify::record::{Entry, Kind};
-use certify::text::Millis;
+use certify::text::{Millis, duration};
 use certify::truth::Orders;
-use cli_support::build_profile;
 use cli_support::text::{command_line, count, one_line};
 use html_page::Fact;
 
+use crate::bot_outages::{BotOutages, FaultPeriod, acknowledged_orders};
 use crate::conditions::Conditions;
 use crate::fault::Fault;
 use crate::options::DrillBot;
 use crate::power;
+use crate::report::{Report, heading_lines};
 
 /// Orders in this time before the end are not expected to have a response.
 const LAST_ORDERS_MS: Millis = 2_000;
@@ -33,20 +34,15 @@ const REUSED_IDS_SHOWN_MAX: usize = 10;
 /// This drill judges spot bots.
 static NO_CONDITIONAL_ORDERS: ConditionalOrders = ConditionalOrders::new();
 
-/// A fault, and the time until the next one.
-pub(crate) struct Outage {
-    pub(crate) fault: Fault,
-    pub(crate) began: Millis,
-    pub(crate) over: Millis,
-}
-
 /// One run of the bot.
 #[derive(Default)]
 pub(crate) struct History {
     pub(crate) record: Vec<Entry>,
     /// They are read from the log at the end.
     pub(crate) orders: Orders,
-    pub(crate) outages: Vec<Outage>,
+    pub(crate) periods: Vec<FaultPeriod>,
+    /// What the faults did to the exchange. A control run has none.
+    pub(crate) exchange: Option<Report>,
     pub(crate) facts: Facts,
     pub(crate) now: Millis,
     pub(crate) patience: Millis,
@@ -109,7 +105,7 @@ impl History {
         }
     }
 
-    fn comeback(&self, outage: &Outage) -> Finding {
+    fn comeback(&self, outage: &FaultPeriod) -> Finding {
         is_back(self.case(&Trace::default(), &Habits::default(), outage.began, outage.over))
     }
 
@@ -120,13 +116,13 @@ impl History {
             .iter()
             .filter(|it| matches!(&it.kind, Kind::Request(it) if it.sends_order()));
         let has_stopped =
-            orders.next().zip(orders.next_back()).zip(self.outages.last()).is_some_and(
+            orders.next().zip(orders.next_back()).zip(self.periods.last()).is_some_and(
                 |((first, last), outage)| {
                     (first.time + TIMING_NOISE / 2..outage.began + TIMING_NOISE / 2)
                         .contains(&last.time)
                 },
             );
-        !has_stopped && self.outages.iter().all(|it| self.comeback(it).outcome != Outcome::Failed)
+        !has_stopped && self.periods.iter().all(|it| self.comeback(it).outcome != Outcome::Failed)
     }
 
     /// Prints the verdict, and writes the report files.
@@ -141,10 +137,12 @@ impl History {
         let orders = &self.orders;
         let errors = rejections(&self.record);
         ensure!(!orders.is_empty(), "{}", self.reason_for_no_order(&errors));
-        let findings = self.findings(controls);
-        if let Some(notice) = build_profile::NOTICE {
-            writeln!(out, "{notice}")?;
-        }
+        let exchange = self.exchange.as_ref().context("a control run has no report")?;
+        let outages = BotOutages { exchange, periods: &self.periods, record: &self.record };
+        let mut findings = self.findings(controls);
+        let (_, bot_conclusion) = self.conclusion(&findings, args.strict);
+        findings.extend(outages.findings());
+        writeln!(out, "{}\n{}", heading_lines(&self.tested()), outages.grid().text())?;
         for DrillFinding { name, finding, .. } in &findings {
             writeln!(out, "{name:<20}{:<11}{}", finding.outcome.as_str(), finding.evidence)?;
         }
@@ -170,6 +168,8 @@ impl History {
             command: command_line(&args.command),
             facts: self.tested(),
             conditions,
+            faults_html: outages.html(&bot_conclusion),
+            faults_json: outages.json(),
             status,
             conclusion: conclusion[..1].to_uppercase() + &conclusion[1..],
             is_strict: args.strict,
@@ -193,12 +193,15 @@ impl History {
     }
 
     fn power_limits(&self) -> Option<&'static str> {
-        self.outages.iter().any(|outage| outage.fault == Fault::Power).then_some(power::LIMITS)
+        self.periods.iter().any(|outage| outage.fault == Fault::Power).then_some(power::LIMITS)
     }
 
     fn findings(&self, controls: &[&Trace]) -> Vec<DrillFinding> {
-        let faults = self.outages.iter().enumerate().map(|(index, outage)| {
+        let faults = self.periods.iter().enumerate().map(|(index, outage)| {
             let mut finding = self.comeback(outage);
+            if let Some(time) = outage.traded_again_after(&self.record) {
+                finding.evidence += &format!("; traded again after {}", duration(time));
+            }
             let orders = count(self.orders_in_row(index), "order");
             finding.evidence +=
                 &format!("; {orders}, {} in flight", self.orders_in_flight(outage.began));
@@ -227,7 +230,7 @@ impl History {
     /// A fault's row has the orders since the row before it. The last row also has all later ones.
     fn orders_in_row(&self, index: usize) -> usize {
         let row_of = |time: Millis| {
-            self.outages.partition_point(|outage| outage.over <= time).min(self.outages.len() - 1)
+            self.periods.partition_point(|outage| outage.over <= time).min(self.periods.len() - 1)
         };
         self.orders.values().filter(|order| row_of(order.accepted) == index).count()
     }
@@ -257,6 +260,11 @@ impl History {
             (None, None) if self.lacks_named_fault => {
                 (Status::Inconclusive, "incomplete: a requested fault was left out".to_owned())
             }
+            (None, None)
+                if let Some(reason) = self.exchange.as_ref().and_then(Report::incompleteness) =>
+            {
+                (Status::Inconclusive, format!("incomplete: {reason}"))
+            }
             (None, None) if !is_tried => {
                 (Status::Inconclusive, "not tried: no fault affected the bot".to_owned())
             }
@@ -273,7 +281,7 @@ impl History {
 
     /// The time before the first fault shows the bot's habits.
     fn checks(&self, controls: &[&Trace]) -> Vec<(Check, Finding)> {
-        let first_fault = self.outages.first().map(|it| it.began);
+        let first_fault = self.periods.first().map(|it| it.began);
         let calm_end = first_fault.unwrap_or(self.now);
         let calm = &self.record[..self.record.partition_point(|it| it.time < calm_end)];
         let (habits, trace) = (Habits::of(calm, &self.orders, calm_end), self.trace());
@@ -284,7 +292,7 @@ impl History {
         // The log is final, so nothing is left to wait for. The bot's last orders were only still on their way.
         let (over, now) = (self.now.saturating_sub(LAST_ORDERS_MS), self.now + RECV_WINDOW_OVER_MS);
         let mut findings = judge(Case { over, now, ..case }, &[Check::Twice]);
-        if let Some(last) = self.outages.last() {
+        if let Some(last) = self.periods.last() {
             let calm = controls.first().copied().unwrap_or(&trace);
             let expectations = certify::shown_expectations(calm, &self.facts, self.patience);
             let facts = &Facts { expectations, ..self.facts.clone() };
@@ -299,6 +307,11 @@ impl History {
     }
 
     fn reason_for_no_order(&self, errors: &[String]) -> String {
+        if !acknowledged_orders(&self.record).is_empty() {
+            return "the bot traded only with a key of its own, so it cannot be judged: give it KEY_A and SECRET_A, \
+                    or name its variables with --key-env and --secret-env"
+                .to_owned();
+        }
         match (errors, self.facts.exits.first()) {
             ([], Some((_, status))) => {
                 format!("the bot ended before it placed an order ({status})")

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use anyhow::Result;
+use anyhow::{Context, Result};
 use itch::receiver::Addresses;
 use load::LoadSymbol;
 use load::fix_client::FixAddress;
@@ -99,6 +99,11 @@ pub trait DrillCluster {
     /// `None` for a user's own cluster.
     fn managed(&mut self) -> Option<&mut dyn ManagedCluster>;
 
+    /// The file that describes a user's own cluster.
+    fn file(&self) -> Option<&Path> {
+        None
+    }
+
     /// Performs the action on the node with this number.
     fn act(
         &mut self,
@@ -109,6 +114,11 @@ pub trait DrillCluster {
 
     /// Returns a locally readable data folder for each node. The nodes get no more requests afterwards.
     fn folders(&mut self) -> Result<Vec<PathBuf>>;
+
+    /// The same for node 1 alone, which saves a user's cluster the other copies.
+    fn first_folder(&mut self) -> Result<PathBuf> {
+        self.folders()?.into_iter().next().context("no nodes")
+    }
 }
 
 /// Nodes that were started for the drill.

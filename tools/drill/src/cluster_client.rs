@@ -102,6 +102,22 @@ impl ClusterClient {
         self.status_within(number, STATUS_TIMEOUT)
     }
 
+    /// The same for a node that should be up, but may be overloaded or far away.
+    pub(crate) fn patient_status(&self, number: usize) -> Option<NodeStatus> {
+        self.status_within(number, BUSY_STATUS_TIMEOUT)
+    }
+
+    /// The same for a node whose status usually takes this long.
+    pub(crate) fn status_at_distance(&self, number: usize, usual: Duration) -> Option<NodeStatus> {
+        self.status_within(number, STATUS_TIMEOUT + usual)
+    }
+
+    /// How long the status of a node takes. Zero if it does not respond.
+    pub(crate) fn status_time(&self, number: usize) -> Duration {
+        let began = Instant::now();
+        self.patient_status(number).map_or(Duration::ZERO, |_| began.elapsed())
+    }
+
     fn status_within(&self, number: usize, timeout: Duration) -> Option<NodeStatus> {
         let node = self.node(number).ok()?.with_timeout(timeout);
         let get = |path| node.admin("GET", path, &Value::Null).ok()?.success().ok();
@@ -147,7 +163,7 @@ impl ClusterClient {
     /// The leader and the status of each node, if all nodes are up and agree on the leader.
     fn complete_cluster(&self) -> Option<(usize, Vec<NodeStatus>)> {
         let count = self.count();
-        let statuses = (1..=count).map(|number| self.status_within(number, BUSY_STATUS_TIMEOUT));
+        let statuses = (1..=count).map(|number| self.patient_status(number));
         let statuses: Vec<NodeStatus> = statuses.collect::<Option<_>>()?;
         let leader = statuses.first()?.leader?;
         let is_complete = |it: &NodeStatus| {

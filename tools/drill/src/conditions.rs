@@ -23,8 +23,8 @@ pub(crate) struct Conditions {
     pub(crate) date: String,
     /// The machine on which the drill ran.
     pub(crate) machine: String,
-    /// Whether the nodes are those of `--cluster`, which may run elsewhere.
-    pub(crate) is_external: bool,
+    /// Set if the nodes are those of `--cluster`, which may run elsewhere.
+    pub(crate) cluster: Option<ClusterName>,
     pub(crate) nodes: Vec<NodeSettings>,
     /// Those of `--set`, without secrets.
     pub(crate) settings: Vec<String>,
@@ -32,6 +32,14 @@ pub(crate) struct Conditions {
     pub(crate) busy_loops: u32,
     /// The trading that a power failure can lose. It is zero for `--cluster`, whose power is never cut.
     pub(crate) power_loss_max: Duration,
+}
+
+/// What tells a user's cluster from others. It has none of the file's commands, because they may contain secrets.
+#[derive(Debug, Clone, Serialize)]
+pub(crate) struct ClusterName {
+    pub(crate) file: String,
+    /// By node.
+    pub(crate) addresses: Vec<String>,
 }
 
 /// What a node says about itself.
@@ -53,12 +61,16 @@ impl Conditions {
         let client = cluster.client();
         let nodes = (1..=client.count()).map(|node| NodeSettings::ask(client, node));
         let nodes = nodes.collect::<Result<_>>()?;
+        let name = cluster.file().map(|file| ClusterName {
+            file: escaped(&file.to_string_lossy()),
+            addresses: client.http.iter().map(|address| escaped(address)).collect(),
+        });
         let settings = cluster.managed().map(|own| own.shown_settings());
         let power_loss_max = cluster.managed().map(|own| own.power_loss_max()).transpose()?;
         Ok(Conditions {
             date: second_text(sdk::unix_ms() / 1_000) + "Z",
             machine: platform::machine::description(),
-            is_external: settings.is_none(),
+            cluster: name,
             nodes,
             settings: settings.unwrap_or_default(),
             busy_loops: 0,
@@ -73,7 +85,7 @@ impl Conditions {
 
     /// `load` is that of the drill's own traders, if it has any.
     pub(crate) fn facts(&self, load: Option<&Load>) -> Vec<Fact> {
-        let machine = if self.is_external { "Machine of the traders" } else { "Machine" };
+        let machine = if self.cluster.is_some() { "Machine of the traders" } else { "Machine" };
         let mut facts = vec![
             Fact::new("Date", &self.date),
             Fact::new("Version", &format!("outcry {VERSION}")),
@@ -81,7 +93,9 @@ impl Conditions {
             Fact::new("Nodes", &self.nodes_text()),
         ];
         facts.extend(build_profile::NOTICE.map(|notice| Fact::new("Build", notice)));
-        if !self.is_external {
+        if self.cluster.is_some() {
+            facts.insert(0, Fact::new("Cluster", &self.cluster_text()));
+        } else {
             let given = self.settings.join(" ");
             facts.push(Fact::new(
                 "Changed settings",
@@ -103,8 +117,15 @@ impl Conditions {
         facts
     }
 
+    pub(crate) fn cluster_text(&self) -> String {
+        match &self.cluster {
+            Some(ClusterName { file, addresses }) => format!("{} ({file})", addresses.join(", ")),
+            None => format!("{} on this machine", count(self.nodes.len(), "temporary node")),
+        }
+    }
+
     fn nodes_text(&self) -> String {
-        let place = if self.is_external { "of a running cluster" } else { "on this machine" };
+        let place = if self.cluster.is_some() { "of a running cluster" } else { "on this machine" };
         let mut groups = Vec::new();
         let mut last = 0;
         for equal in self.nodes.chunk_by(|node, next| node == next) {
@@ -127,7 +148,8 @@ impl Conditions {
             "version": VERSION,
             "build": if has_slow_node { "development" } else { build_profile::NAME },
             "machine": self.machine,
-            "isExternalCluster": self.is_external,
+            "isExternalCluster": self.cluster.is_some(),
+            "cluster": self.cluster,
             "nodes": self.nodes,
             "changedSettings": self.settings,
             "busyLoops": self.busy_loops,

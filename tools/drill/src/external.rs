@@ -19,6 +19,7 @@
 //! snapshots = ["10.0.0.1:9102"]
 //! ```
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -26,19 +27,20 @@ use std::str::FromStr;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, anyhow, bail, ensure};
 use cli_support::open;
 use itch::receiver::Addresses;
 use load::LoadSymbol;
 use load::fix_client::FixAddress;
-use sdk::{Credentials, Rest};
+use sdk::{Credentials, Endpoint, Rest};
 use toml::{Table, Value};
 
 use crate::cluster::{
     DrillCluster, Feed, FixPorts, InterruptCheck, ManagedCluster, NodeAction, wait_until,
 };
 use crate::cluster_client::{ClusterClient, NodeStatus};
-use crate::fault::Fault;
+use crate::fault::{Fault, FaultPlan, Faults, choose_possible};
+use crate::listing::Listing;
 use crate::setup::Venue;
 
 const FILE_BYTES_MAX: u64 = 64 << 20;
@@ -54,14 +56,15 @@ const COMMANDS: [&str; 9] =
     ["logs", "kill", "start", "stop", "freeze", "thaw", "cut", "mend", "wipe"];
 
 pub(super) struct ExternalCluster {
+    file: PathBuf,
     client: ClusterClient,
     symbols: Vec<String>,
     contract: Option<String>,
     /// The commands of each node, by name.
     commands: Vec<Table>,
     venue: Venue,
-    /// The API keys that were created for this drill.
-    keys: Vec<String>,
+    /// The API key that was created for this drill in each account.
+    keys: BTreeMap<String, String>,
     /// The folder to which the logs of all nodes are copied.
     folder: PathBuf,
     feed: Option<Addresses>,
@@ -88,8 +91,18 @@ impl ExternalCluster {
     pub(super) fn read(file: &Path, folder: &Path) -> Result<ExternalCluster> {
         let shown = file.display();
         let text = open::text(file, FILE_BYTES_MAX).with_context(|| shown.to_string())?;
-        let all: Table = text.parse().with_context(|| shown.to_string())?;
-        ExternalCluster::of(&all, folder).with_context(|| shown.to_string())
+        let all = parse(&text).with_context(|| shown.to_string())?;
+        let mut cluster = ExternalCluster::of(&all, folder).with_context(|| shown.to_string())?;
+        file.clone_into(&mut cluster.file);
+        Ok(cluster)
+    }
+
+    /// The requested faults that the cluster of this file has the commands for.
+    pub(super) fn choose_faults(file: &Path, requested: &[Faults]) -> Result<FaultPlan> {
+        let cluster = ExternalCluster::read(file, Path::new("."))?;
+        choose_possible(requested, |fault| {
+            cluster.check(fault).err().map(|error| format!("{error:#}"))
+        })
     }
 
     fn of(all: &Table, folder: &Path) -> Result<ExternalCluster> {
@@ -101,7 +114,10 @@ impl ExternalCluster {
             let known = [&["http", "fix"], &COMMANDS[..]].concat();
             check_keys(node, &known).with_context(|| format!("node {number}"))?;
             let base = text(node, "http").with_context(|| format!("node {number}"))?;
-            let is_url = base.starts_with("http://") || base.starts_with("https://");
+            // A password in an address would get into reports.
+            let is_url = base.starts_with("http")
+                && !base.contains('@')
+                && Endpoint::parse(&base.replacen("http", "ws", 1)).is_ok();
             ensure!(is_url, "node {number}: http is http://HOST:PORT or https://HOST:PORT");
             text(node, "logs").with_context(|| format!("node {number}"))?;
             http.push(base.trim_end_matches('/').to_owned());
@@ -119,41 +135,87 @@ impl ExternalCluster {
         let contract = all.contains_key("contract").then(|| text(all, "contract")).transpose()?;
         let contract = contract.map(str::to_owned);
         Ok(ExternalCluster {
+            file: PathBuf::new(),
             client,
             symbols,
             contract,
             commands,
             venue,
-            keys: Vec::new(),
+            keys: BTreeMap::new(),
             folder: folder.to_owned(),
             feed,
             fix,
         })
     }
 
-    /// Fails if a node lacks a command that one of the faults needs.
-    pub(super) fn check(&self, faults: &[Fault]) -> Result<()> {
-        for fault in faults {
-            let title = fault.title();
-            let needed = needed(*fault);
-            let needed = needed.with_context(|| {
-                format!("{title}: only on nodes of the drill; leave out this fault, or --cluster")
-            })?;
-            for (node, number) in self.commands.iter().zip(1..) {
-                for name in needed {
-                    text(node, name).with_context(|| format!("{title}: node {number}"))?;
-                }
+    /// Fails if the cluster is too small for the fault, or if a node lacks a command for it.
+    fn check(&self, fault: Fault) -> Result<()> {
+        let needed =
+            needed(fault).context("it works only on nodes of the drill, without --cluster")?;
+        let nodes_min = fault.nodes_min();
+        ensure!(self.client.count() >= nodes_min, "it needs at least {nodes_min} nodes");
+        for (node, number) in self.commands.iter().zip(1..) {
+            for name in needed {
+                text(node, name).with_context(|| format!("node {number}"))?;
             }
         }
         Ok(())
     }
 
-    /// Whether the node shows the fault. `before` is its status before the command.
+    /// The symbols of the file, in its order.
+    pub(super) fn listings(&self) -> Result<Vec<Listing>> {
+        self.symbols.iter().map(|symbol| self.venue.listing(symbol)).collect()
+    }
+
+    /// An account with ample funds, and a key that lasts until the drill ends.
+    pub(super) fn add_account(&mut self, name: &str) -> Result<Credentials> {
+        let (_, assets) = self.venue.symbols(&self.symbols)?;
+        let credentials = self.venue.account(name, &assets)?;
+        self.keys.insert(name.to_owned(), credentials.key.clone());
+        Ok(credentials)
+    }
+
+    /// The same for a user's bot, with this amount of each asset.
+    pub(super) fn add_bot_account(
+        &mut self,
+        name: &str,
+        funds: &BTreeMap<String, String>,
+    ) -> Result<Credentials> {
+        let credentials = self.venue.bot_account(name, funds)?;
+        self.keys.insert(name.to_owned(), credentials.key.clone());
+        Ok(credentials)
+    }
+
+    fn remove_keys_and_orders(&mut self) -> Result<()> {
+        for (account, key) in std::mem::take(&mut self.keys) {
+            self.venue.remove_key(&key)?;
+            self.venue.cancel_orders(&account)?;
+        }
+        Ok(())
+    }
+
+    /// Copies the data of the first nodes, which keep running. Then it removes what it can of the drill.
+    fn copy_folders(&mut self, count: usize) -> Result<Vec<PathBuf>> {
+        thread::sleep(COPY_DELAY);
+        let mut folders = Vec::new();
+        for number in 1..=count {
+            let folder = self.folder.join(format!("node-{number}"));
+            fs::create_dir_all(&folder)?;
+            self.run(number, "logs", &folder)?;
+            folders.push(folder);
+        }
+        // Only now, so that the copies show which orders a bot has left open.
+        self.remove_keys_and_orders()?;
+        Ok(folders)
+    }
+
+    /// Whether the node shows the fault. `before` is its status before the command, which took `usual`.
     fn wait_for_effect(
         &self,
         node: usize,
         action: NodeAction,
         before: Option<&NodeStatus>,
+        usual: Duration,
         interrupt_check: InterruptCheck<'_>,
     ) -> Result<bool> {
         if action == NodeAction::Wipe {
@@ -163,16 +225,15 @@ impl ExternalCluster {
                 self.run(node, "logs", copy.path()).is_err() || !copy.path().join("node").exists()
             );
         }
+        let status = |node| self.client.status_at_distance(node, usual);
         let has_effect = || match action {
             // A service manager may have started it again already, and its count of sockets then begins anew.
-            NodeAction::Kill | NodeAction::Stop => self
-                .client
-                .status(node)
+            NodeAction::Kill | NodeAction::Stop => status(node)
                 .is_none_or(|now| before.is_some_and(|before| now.sockets.1 < before.sockets.1)),
-            NodeAction::Pause => self.client.status(node).is_none(),
+            NodeAction::Pause => status(node).is_none(),
             NodeAction::SetLinks(..) => {
                 let others = (1..=self.client.count()).filter(|other| *other != node);
-                let mut statuses = others.filter_map(|other| self.client.status(other));
+                let mut statuses = others.filter_map(status);
                 statuses.any(|status| status.leader != Some(node))
             }
             _ => true,
@@ -189,9 +250,30 @@ impl ExternalCluster {
         // Its output is captured, so that it does not mix with the report.
         let ended = shell.output().context("cannot start sh")?;
         let stderr = String::from_utf8_lossy(&ended.stderr);
-        ensure!(ended.status.success(), "`{command}`: {}: {}", ended.status, stderr.trim_end());
+        // The command itself may have a password.
+        ensure!(
+            ended.status.success(),
+            "`{name}` of node {number} has failed: {}: {}",
+            ended.status,
+            stderr.trim_end()
+        );
         Ok(())
     }
+}
+
+impl Drop for ExternalCluster {
+    /// A drill that has failed leaves no working key either, if node 1 still responds.
+    fn drop(&mut self) {
+        let _ = self.remove_keys_and_orders();
+    }
+}
+
+/// The parser's own text would quote the line, which may have the token.
+fn parse(text: &str) -> Result<Table> {
+    text.parse().map_err(|error: toml::de::Error| {
+        let before = error.span().and_then(|span| text.get(..span.start)).unwrap_or_default();
+        anyhow!("line {}: {}", before.matches('\n').count() + 1, error.message())
+    })
 }
 
 fn text<'t>(table: &'t Table, name: &str) -> Result<&'t str> {
@@ -260,11 +342,7 @@ impl DrillCluster for ExternalCluster {
     }
 
     fn credentials(&mut self, count: usize) -> Result<Vec<Credentials>> {
-        let (_, assets) = self.venue.symbols(&self.symbols)?;
-        let account = |trader: usize| self.venue.account(&format!("drill-{trader}"), &assets);
-        let credentials = (0..count).map(account).collect::<Result<Vec<_>>>()?;
-        self.keys = credentials.iter().map(|it| it.key.clone()).collect();
-        Ok(credentials)
+        (0..count).map(|trader| self.add_account(&format!("drill-{trader}"))).collect()
     }
 
     fn symbols(&self) -> Result<Vec<LoadSymbol>> {
@@ -294,6 +372,10 @@ impl DrillCluster for ExternalCluster {
         None
     }
 
+    fn file(&self) -> Option<&Path> {
+        Some(&self.file)
+    }
+
     fn act(
         &mut self,
         node: usize,
@@ -312,9 +394,15 @@ impl DrillCluster for ExternalCluster {
             // `check` has rejected the faults that need the others.
             _ => bail!("{action:?} is possible only on the drill's own nodes"),
         };
-        let before = self.client.status(node);
+        let asked_at = Instant::now();
+        // A node that is to come back may not respond, and waiting for it would prolong the fault.
+        let ends_fault =
+            matches!(action, NodeAction::Start | NodeAction::Resume | NodeAction::HealLinks);
+        let before = if ends_fault { None } else { self.client.patient_status(node) };
+        let usual = before.as_ref().map_or(Duration::ZERO, |_| asked_at.elapsed());
         self.run(node, name, &self.folder)?;
-        let has_effect = self.wait_for_effect(node, action, before.as_ref(), interrupt_check)?;
+        let has_effect =
+            self.wait_for_effect(node, action, before.as_ref(), usual, interrupt_check)?;
         ensure!(
             has_effect,
             "`{name}` of node {node} has succeeded, but it had no effect, so the drill would prove nothing: \
@@ -330,21 +418,12 @@ impl DrillCluster for ExternalCluster {
         Ok(())
     }
 
-    /// The nodes keep running. What this drill created on them is removed as far as possible.
     fn folders(&mut self) -> Result<Vec<PathBuf>> {
-        for (key, trader) in std::mem::take(&mut self.keys).iter().zip(0..) {
-            self.venue.cancel_orders(&format!("drill-{trader}"))?;
-            self.venue.remove_key(key)?;
-        }
-        thread::sleep(COPY_DELAY);
-        let mut folders = Vec::new();
-        for number in 1..=self.client.count() {
-            let folder = self.folder.join(format!("node-{number}"));
-            fs::create_dir_all(&folder)?;
-            self.run(number, "logs", &folder)?;
-            folders.push(folder);
-        }
-        Ok(folders)
+        self.copy_folders(self.client.count())
+    }
+
+    fn first_folder(&mut self) -> Result<PathBuf> {
+        self.copy_folders(1)?.pop().context("no nodes")
     }
 }
 
@@ -354,11 +433,11 @@ mod tests {
 
     #[track_caller]
     fn rejected(file: &str, faults: &[Fault], expected: &str) {
-        let table = file.parse().unwrap();
-        let cluster =
-            ExternalCluster::of(&table, Path::new(".")).and_then(|cluster| cluster.check(faults));
+        let cluster = parse(file)
+            .and_then(|table| ExternalCluster::of(&table, Path::new(".")))
+            .and_then(|cluster| faults.iter().try_for_each(|fault| cluster.check(*fault)));
         let error = format!("{:#}", cluster.unwrap_err());
-        assert!(error.contains(expected), "{error}");
+        assert!(error.contains(expected) && !error.contains("s3cret"), "{error}");
     }
 
     #[test]
@@ -372,11 +451,28 @@ mod tests {
         rejected(&format!("{head}{node}"), &[Fault::Delay], "only on nodes of the drill");
         rejected(&format!("{head}{node}"), &[Fault::Power], "only on nodes of the drill");
         let complete = format!("{head}{node}kill = \"false\"\nstart = \"true\"");
+        rejected(&complete, &[Fault::WipedDisk], "it needs at least 3 nodes");
+        let complete = format!("{head}{}", format!("{}\n", &complete[head.len()..]).repeat(3));
         rejected(&complete, &[Fault::WipedDisk], "node 1: there is no text `wipe`");
         let cluster = ExternalCluster::of(&complete.parse().unwrap(), Path::new(".")).unwrap();
-        cluster.check(&[Fault::Kill, Fault::Follower, Fault::Transfer]).unwrap();
+        for fault in [Fault::Kill, Fault::Follower, Fault::Transfer] {
+            cluster.check(fault).unwrap();
+        }
         assert!(cluster.run(1, "kill", Path::new(".")).is_err(), "a command that fails is told");
         cluster.run(1, "start", Path::new(".")).unwrap();
+    }
+
+    #[test]
+    fn no_error_quotes_a_secret_of_the_file() {
+        rejected("symbol = 'X'\ntoken = 's3cret", &[], "line 2: ");
+        let file = "token = 't'\nsymbol = 'X'\n[[node]]\nhttp = 'http://127.0.0.1:1'\nlogs = 'false s3cret'";
+        rejected(&file.replace("//", "//me:s3cret@"), &[], "node 1: http is http://HOST:PORT");
+        let cluster = ExternalCluster::of(&parse(file).unwrap(), Path::new(".")).unwrap();
+        let error = cluster.run(1, "logs", Path::new(".")).unwrap_err().to_string();
+        assert!(
+            error.starts_with("`logs` of node 1 has failed") && !error.contains("s3cret"),
+            "{error}"
+        );
     }
 
     #[test]

@@ -68,7 +68,7 @@ pub(super) struct FailoverTarget {
 
 impl Fault {
     /// The smallest cluster that can recover from it.
-    const fn nodes_min(self) -> usize {
+    pub(super) const fn nodes_min(self) -> usize {
         match self {
             Fault::Kill | Fault::Pause | Fault::Power => 1,
             // The other nodes must be a majority by themselves.
@@ -156,20 +156,30 @@ pub(crate) fn choose(
     faketime: Result<PathBuf>,
     check_power: impl Fn() -> Result<()>,
 ) -> Result<FaultPlan> {
+    let obstacle = |fault: Fault| match fault {
+        _ if nodes < fault.nodes_min() => {
+            Some(format!("it needs at least {} nodes: raise --nodes", fault.nodes_min()))
+        }
+        Fault::Clock => faketime.as_ref().err().map(|error| format!("{error:#}")),
+        Fault::Power => check_power().err().map(|error| format!("{error:#}")),
+        _ => None,
+    };
+    let mut plan = choose_possible(requested, obstacle)?;
+    plan.faketime = faketime.ok().filter(|_| plan.faults.contains(&Fault::Clock));
+    Ok(plan)
+}
+
+/// As [`choose`]. `obstacle` says why a fault is not possible.
+pub(crate) fn choose_possible(
+    requested: &[Faults],
+    obstacle: impl Fn(Fault) -> Option<String>,
+) -> Result<FaultPlan> {
     let mut plan = FaultPlan::default();
     for &fault in Fault::value_variants() {
         if !requested.iter().any(|faults| faults.contain(fault)) {
             continue;
         }
-        let obstacle = match fault {
-            _ if nodes < fault.nodes_min() => {
-                Some(format!("it needs at least {} nodes: raise --nodes", fault.nodes_min()))
-            }
-            Fault::Clock => faketime.as_ref().err().map(|error| format!("{error:#}")),
-            Fault::Power => check_power().err().map(|error| format!("{error:#}")),
-            _ => None,
-        };
-        let Some(why) = obstacle else {
+        let Some(why) = obstacle(fault) else {
             plan.faults.push(fault);
             continue;
         };
@@ -181,7 +191,6 @@ pub(crate) fn choose(
         plan.left_out.push(format!("the fault `{name}` is left out: {why}"));
     }
     ensure!(!plan.faults.is_empty(), "nothing to test, because {}", plan.left_out.join("; "));
-    plan.faketime = faketime.ok().filter(|_| plan.faults.contains(&Fault::Clock));
     Ok(plan)
 }
 

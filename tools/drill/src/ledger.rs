@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::thread;
 
 use anyhow::{Context, Result};
-use inspect::verify::verify;
+use inspect::verify::verify_stopped;
 use node::offline::Folder;
 use protocol::{Event, InstrumentId, Records, RollingHash};
 use store::ReadFrom;
@@ -76,7 +76,7 @@ impl Ledger {
         let (fix_reports, futures) = (LoggedReports::new(drill), FuturesLog::new(drill));
         let mut ledger = Ledger { fix_reports, futures, ..Ledger::default() };
         let mut report = Vec::new();
-        if !verify(data, &mut report)? {
+        if !verify_stopped(data, &mut report)? {
             ledger.damage = String::from_utf8_lossy(&report).into_owned();
         }
         let mut failed = None;
@@ -193,6 +193,12 @@ impl Evidence {
             damages.push(format!("the events of node {node} differ from those of the others"));
         }
         Ok(Evidence { ledgers, damages, commands })
+    }
+
+    /// The index of the node whose log reaches back furthest.
+    pub(super) fn longest_log(&self) -> usize {
+        let first_command = |index: &usize| self.ledgers[*index].first_command.unwrap_or(u64::MAX);
+        (0..self.ledgers.len()).min_by_key(first_command).unwrap_or(0)
     }
 
     /// For each node, a log with the whole drill; empty if there is none. The hashes of the events cover what a partial

@@ -12,6 +12,8 @@
 
 mod audit;
 mod bot;
+mod bot_outages;
+mod bot_site;
 mod bot_verdict;
 mod check;
 mod clock;
@@ -28,8 +30,11 @@ mod futures_check;
 mod injector;
 mod ledger;
 mod links;
+mod listing;
 mod load_balancer;
+mod measurement;
 mod mirror_check;
+mod node_relay;
 mod options;
 mod outages;
 mod overload;
@@ -51,7 +56,7 @@ mod worker;
 use std::io::Write;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use anyhow::{Result, anyhow};
+use anyhow::Result;
 use cli_support::Signals;
 use cli_support::report_file::ReportFile;
 use cli_support::text::count;
@@ -65,12 +70,13 @@ pub use cluster_client::{ClusterClient, NodeStatus};
 pub use fault::{Fault, Faults};
 pub use links::{Links, Rule};
 pub use load_balancer::{LoadBalancer, NodeChoice};
-pub use options::{Connect, DrillBot, DrillStandby, Failover, MirrorFlags};
+pub use options::{Connect, DrillBot, DrillStandby, Failover, MirrorFlags, RtoFlag, target_time};
 pub use recovery::RecoveryTargets;
 pub use setup::Venue;
 pub use standby::standby;
 pub use traders::count as traders_on;
 
+use external::ExternalCluster;
 use failover::FailoverDrill;
 use fault::choose;
 use report::{Report, milliseconds};
@@ -87,13 +93,12 @@ pub fn failover(
     out: &mut dyn Write,
 ) -> Result<bool> {
     args.report.iter().try_for_each(ReportFile::check)?;
-    let faketime = match args.cluster {
-        Some(_) => Err(anyhow!("it works only on the drill's own nodes: leave out --cluster")),
-        None => FakeClock::library(),
+    let chosen = match &args.cluster {
+        Some(file) => ExternalCluster::choose_faults(file, &args.fault)?,
+        None => {
+            choose(&args.fault, args.nodes.into(), FakeClock::library(), power::check_possible)?
+        }
     };
-    // A cluster's file has no command for this fault, so its own check rejects it.
-    let check_power = || if args.cluster.is_some() { Ok(()) } else { power::check_possible() };
-    let chosen = choose(&args.fault, usize::from(args.nodes), faketime, check_power)?;
     chosen.left_out.iter().for_each(|line| eprintln!("drill: {line}"));
     match &args.cluster {
         Some(file) => eprintln!("drill: on the nodes of {}", file.display()),
@@ -102,12 +107,17 @@ pub fn failover(
     let mut drill = FailoverDrill::start(args, &chosen, start, signals)?;
     let burning = (0..args.busy).map(|_| Worker::spawn("busy", |stop| busy_loop(&stop)));
     let burning: Vec<_> = burning.collect::<Result<_, _>>()?;
+    drill.check_load()?;
+    let mut is_interrupted = false;
     'runs: for &fault in &chosen.faults {
         for number in 1..=args.runs {
             let run = match drill.run(fault) {
                 Ok(run) => run,
                 // The runs up to the interruption are still reported.
-                Err(_) if signals.stop.load(Ordering::Acquire) => break 'runs,
+                Err(_) if signals.stop.load(Ordering::Acquire) => {
+                    is_interrupted = true;
+                    break 'runs;
+                }
                 Err(error) => return Err(drill.keep(error)),
             };
             let (title, first) = (fault.title(), milliseconds(run.first_us));
@@ -117,7 +127,6 @@ pub fn failover(
     drop(burning);
     eprintln!("drill: comparing the logs with the traders' responses");
     let (outcome, mut scratch) = drill.end(targets)?;
-    let is_interrupted = outcome.runs.len() < chosen.faults.len() * args.runs as usize;
     let mut report = Report {
         is_interrupted,
         lacks_named_fault: chosen.lacks_named_fault,

@@ -14,6 +14,13 @@ use crate::fault::Faults;
 
 #[derive(Debug, Args)]
 pub struct DrillBot {
+    /// Use your own cluster: a file with its addresses and the commands that kill and start its
+    /// nodes
+    #[arg(long, value_name = "FILE", value_parser = path_parser())]
+    #[arg(conflicts_with_all = ["stocks", "config", "short_sales", "feed", "mirror", "futures", "set"])]
+    pub cluster: Option<PathBuf>,
+    #[command(flatten)]
+    pub outage: RtoFlag,
     /// Trade stocks in place of crypto pairs
     #[arg(long)]
     pub stocks: bool,
@@ -36,7 +43,8 @@ pub struct DrillBot {
     #[arg(long, value_name = "SECONDS", default_value = "10")]
     #[arg(value_parser = duration::seconds(1..=3_600))]
     pub every: Duration,
-    /// Seconds that the bot has for its first request, and to come back after the last fault
+    /// Seconds that a mirror has to get its book, and the bot for its first request and to come back after the last
+    /// fault
     #[arg(long, value_name = "SECONDS", default_value = "60")]
     #[arg(value_parser = duration::seconds(1..=3_600))]
     pub patience: Duration,
@@ -56,6 +64,18 @@ pub struct DrillBot {
     /// Command that starts the bot; it gets addresses and API keys as environment variables
     #[arg(last = true, required = true, value_name = "COMMAND")]
     pub command: Vec<OsString>,
+}
+
+#[derive(Debug, Args)]
+pub struct RtoFlag {
+    /// Longest outage that passes, as in 500ms or 2s; default: 8.64s, a day's budget at 99.99 %
+    #[arg(long, value_name = "TIME", value_parser = target_time)]
+    pub rto: Option<Duration>,
+}
+
+/// Reads the value of `--rto` or `--rpo`.
+pub fn target_time(text: &str) -> Result<Duration, &'static str> {
+    duration::parse(text).ok_or("expected a time with its unit, such as 250ms or 1.5s")
 }
 
 /// The live markets that local nodes mirror.

@@ -1,11 +1,28 @@
-//! Pauses the load of an overloaded drill. Traders that are behind take all CPU, so a returning node might never catch
-//! up, and all later faults would meet more than the requested rate.
+//! Finds a load that an overloaded machine can carry, and pauses the requested one. Traders that are behind take all
+//! CPU, so a returning node might never catch up, and all later faults would meet more than the requested rate.
 
 use std::time::Duration;
 
 /// The machine is overloaded if orders cannot be sent within `LAG_MAX`, for all of `GRACE_US`.
 const LAG_MAX: Duration = Duration::from_millis(100);
 const GRACE_US: u64 = 5_000_000;
+
+/// A load is carried if at most this share of its orders is missing, or at most this many.
+const MISSING_PERCENT_MAX: u64 = 5;
+const MISSING_ORDERS_MAX: u64 = 20;
+
+/// A rate that can be carried, if the orders that were completed in this time show that the requested one cannot.
+pub(super) fn suggested_rate(requested: u64, completed: u64, elapsed_us: u64) -> Option<u64> {
+    let due = requested * elapsed_us / 1_000_000;
+    let missing = due.saturating_sub(completed);
+    if missing <= MISSING_ORDERS_MAX.max(due * MISSING_PERCENT_MAX / 100) {
+        return None;
+    }
+    // A node that returns from a fault needs the other half to catch up.
+    let half = (completed * 1_000_000 / elapsed_us / 2).max(1);
+    let leading_digit = 10_u64.pow(half.ilog10());
+    Some(half / leading_digit * leading_digit)
+}
 
 #[derive(Debug, Default)]
 pub(super) struct Overload {
@@ -33,6 +50,19 @@ impl Overload {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_load_that_is_not_carried_gets_a_round_suggestion_of_at_most_half_the_reached_rate() {
+        for (requested, completed_in_3_s, suggested) in [
+            (5_000, 14_250, None),
+            (5_000, 14_249, Some(2_000)),
+            (5_000, 2_000, Some(300)),
+            (5_000, 0, Some(1)),
+            (1, 0, None),
+        ] {
+            assert_eq!(suggested_rate(requested, completed_in_3_s, 3_000_000), suggested);
+        }
+    }
 
     #[test]
     fn only_a_lasting_lag_begins_a_pause_which_lasts_while_it_is_allowed() {

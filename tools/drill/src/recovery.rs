@@ -70,15 +70,25 @@ impl Recovery {
         ["Outage", "RTO", "Lost orders", "Lost time", "RPO", "Targets"];
 
     pub(crate) fn cells(&self) -> [String; 6] {
-        let verdict = if self.is_met() { "met" } else { "missed" };
         [
             self.outage_us.map_or_else(|| "-".to_owned(), time_text),
             time_text(self.rto_us),
             self.loss.orders.to_string(),
             time_text(self.loss.span_us),
             self.rpo_us.map_or_else(|| "none".to_owned(), time_text),
-            verdict.to_owned(),
+            self.verdict().to_owned(),
         ]
+    }
+
+    pub(crate) fn verdict(&self) -> &'static str {
+        if self.is_met() { "met" } else { "missed" }
+    }
+
+    pub(crate) fn possible_loss_text(&self) -> String {
+        match self.possible_loss {
+            Duration::MAX => "no limit".to_owned(),
+            time => time_text(microseconds(time)),
+        }
     }
 
     pub(crate) fn is_met(&self) -> bool {
@@ -107,20 +117,27 @@ impl Recovery {
         }
     }
 
+    /// A sentence if an outage, or the downtime, was too long.
+    pub(crate) fn missed_rto(&self, title: &str) -> Option<String> {
+        let [outage, rto, ..] = self.cells();
+        if !self.meets_rto() {
+            return Some(format!("{title}: the outage lasted {outage}; the RTO is {rto}"));
+        }
+        if self.meets_budget() {
+            return None;
+        }
+        Some(format!(
+            "{title}: the outages of one run lasted {} together; a day's budget is {}, and --rto \
+             judges each outage by itself",
+            time_text(self.downtime_us.unwrap_or(0)),
+            time_text(DOWNTIME_BUDGET_US)
+        ))
+    }
+
     /// One sentence for each missed target.
     pub(crate) fn missed(&self, title: &str) -> Vec<String> {
-        let [outage, rto, _, span, rpo, _] = self.cells();
-        let mut missed = Vec::new();
-        if !self.meets_rto() {
-            missed.push(format!("{title}: the outage lasted {outage}; the RTO is {rto}"));
-        } else if !self.meets_budget() {
-            missed.push(format!(
-                "{title}: the outages of one run lasted {} together; a day's budget is {}, and --rto \
-                 judges each outage by itself",
-                time_text(self.downtime_us.unwrap_or(0)),
-                time_text(DOWNTIME_BUDGET_US)
-            ));
-        }
+        let [_, _, _, span, rpo, _] = self.cells();
+        let mut missed = Vec::from_iter(self.missed_rto(title));
         if !self.has_lost_within_rpo() {
             let orders = count(self.loss.orders as usize, "acknowledged order");
             missed.push(format!(
@@ -147,6 +164,7 @@ impl Recovery {
             "rtoUs": self.rto_us,
             "lostOrders": self.loss.orders,
             "lostUs": self.loss.span_us,
+            "possibleLossUs": (self.possible_loss != Duration::MAX).then(|| microseconds(self.possible_loss)),
             "rpoUs": self.rpo_us,
             "isMet": self.is_met(),
         })

@@ -9,6 +9,8 @@ use load::failover::{OrderEvent, OrderResult};
 
 /// The table grows in blocks, because copying millions of orders would delay the traders.
 const BLOCK_LENGTH: usize = 1 << 16;
+/// An order is late if its response takes this much longer than the fastest one.
+pub(super) const LATE_US: u64 = 100_000;
 /// A cancel gets this code if its order was filled first.
 const CODE_ALREADY_CLOSED: i32 = -2011;
 
@@ -81,6 +83,8 @@ impl Request {
 pub(super) struct Requests {
     blocks: Vec<Vec<Request>>,
     count: usize,
+    /// The shortest time in which an order was accepted.
+    round_trip_us: Option<u64>,
 }
 
 impl Requests {
@@ -114,6 +118,10 @@ impl Requests {
                     }
                     OrderResult::Unknown(_) => request.completion = Completion::Timeout,
                 }
+                if request.is_accepted() {
+                    let time_us = request.ended_us.saturating_sub(request.sent_us);
+                    self.round_trip_us = Some(self.round_trip_us.unwrap_or(time_us).min(time_us));
+                }
             }
         }
     }
@@ -124,6 +132,16 @@ impl Requests {
         }
         self.blocks[self.count / BLOCK_LENGTH].push(request);
         self.count += 1;
+    }
+
+    /// The part of each latency that comes from the distance to the nodes.
+    pub(super) fn round_trip_us(&self) -> u64 {
+        self.round_trip_us.unwrap_or(0)
+    }
+
+    /// Whether the response came long after the order's time in the schedule, for this distance.
+    pub(super) fn is_late(&self, request: &Request) -> bool {
+        request.latency_us() > self.round_trip_us() + LATE_US
     }
 
     pub(super) const fn count(&self) -> usize {

@@ -80,9 +80,10 @@ impl RolePoller {
             let (client, history) = (client.clone(), history.clone());
             threads.push(Worker::spawn("roles", move |stop| {
                 let now_us = || epoch.elapsed().as_micros() as u64;
+                let usual = client.status_time(number);
                 while !stop.load(Ordering::Acquire) {
                     let requested_us = now_us();
-                    match client.status(number) {
+                    match client.status_at_distance(number, usual) {
                         Some(it) => history.note(number, now_us(), Role::of(&it.role)),
                         // A node that does not respond counts as unreachable from the time of the request.
                         None => history.note(number, requested_us, Role::Unreachable),

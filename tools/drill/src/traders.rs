@@ -10,8 +10,9 @@ use load::LoadError;
 use load::failover::{FailoverLoad, FailoverOptions, OrderEvent, OrderResult};
 use parking_lot::{Mutex, MutexGuard};
 
-use crate::overload::Overload;
-use crate::requests::Requests;
+use crate::cluster::{InterruptCheck, wait_until};
+use crate::overload::{Overload, suggested_rate};
+use crate::requests::{LATE_US, Requests};
 use crate::unknown_orders::UnknownOrders;
 use crate::worker::Worker;
 
@@ -26,14 +27,16 @@ const IDLE_INTERVAL: Duration = Duration::from_millis(1);
 /// Around a fault each node gets an extra order this often, unless it has more than so many in flight.
 const PROBE_INTERVAL_US: u64 = 1_000;
 const PROBES_IN_FLIGHT_MAX: u64 = 3;
-/// While the load pauses, or if it has fewer orders than this, such orders show which nodes trade.
+/// While the load pauses, or if it has fewer orders than this, such orders show which nodes trade. They do not wait
+/// for responses, so that traders who are far away see a pause as exactly as near ones.
 const SLOW_PROBE_INTERVAL_US: u64 = 20_000;
 /// The extra orders that a node gets just before a fault.
 const BURST_ORDERS: u64 = 16;
-/// An order is late if its response comes this long after its time in the schedule.
-pub(super) const LATE_US: u64 = 100_000;
 /// A rate counts as reached if the traders end at most this far behind their schedule, or by 1 % of its length.
 const BEHIND_MAX_US: u64 = 250_000;
+/// The load is watched for this long before the first fault, and then for the second time unless it is on schedule.
+const LOAD_CHECK_TIME: Duration = Duration::from_secs(1);
+const LOAD_CHECK_EXTRA_TIME: Duration = Duration::from_secs(2);
 
 pub const fn count(nodes: usize) -> usize {
     nodes * TRADERS_PER_NODE
@@ -51,9 +54,12 @@ pub(crate) struct Load {
     pub(crate) is_on_schedule: bool,
     pub(crate) paused_seconds: u64,
     pub(crate) symbols: usize,
+    /// A rate that can be carried, if the requested one could not before the first fault.
+    pub(crate) suggested: Option<u64>,
 }
 
 impl Load {
+    /// `elapsed_us` leaves out one round trip, in which no order can be completed.
     fn of(options: &FailoverOptions, completed: u64, elapsed_us: u64) -> Load {
         let behind_us = elapsed_us.saturating_sub((completed + 1) * 1_000_000 / options.rate);
         Load {
@@ -62,6 +68,7 @@ impl Load {
             paused_seconds: 0,
             is_on_schedule: behind_us <= BEHIND_MAX_US.max(elapsed_us / 100),
             symbols: options.symbols.len(),
+            suggested: None,
         }
     }
 
@@ -70,12 +77,14 @@ impl Load {
         let Load { requested, reached, is_on_schedule, paused_seconds, .. } = self;
         let rate = format!("the load was only {reached} orders a second, not {requested}");
         let pause = format!("paused for {paused_seconds} s because of overload");
-        match (is_on_schedule, paused_seconds) {
-            (true, 0) => None,
-            (true, _) => Some(format!("the load of {requested} orders a second {pause}")),
-            (false, 0) => Some(rate),
-            (false, _) => Some(format!("{rate}, and {pause}")),
-        }
+        let shortfall = match (is_on_schedule, paused_seconds) {
+            (true, 0) => return None,
+            (true, _) => format!("the load of {requested} orders a second {pause}"),
+            (false, 0) => rate,
+            (false, _) => format!("{rate}, and {pause}"),
+        };
+        let advice = self.suggested.map(|suggested| format!(": use --load {suggested}"));
+        Some(shortfall + &advice.unwrap_or_default())
     }
 }
 
@@ -83,6 +92,8 @@ impl Load {
 struct Shared {
     requests: Mutex<Requests>,
     may_pause: AtomicBool,
+    /// The orders of the schedule that have ended.
+    completed: AtomicU64,
     skipped_at_us: AtomicU64,
     probe_until_us: AtomicU64,
     /// The node that is to get a burst, from 1. It is 0 again when that is sent.
@@ -92,6 +103,8 @@ struct Shared {
 pub(super) struct Traders {
     /// All times of a drill count from here.
     pub(super) epoch: Instant,
+    rate: u64,
+    suggested_rate: Option<u64>,
     shared: Arc<Shared>,
     thread: Option<Worker<Result<Load, LoadError>>>,
 }
@@ -100,11 +113,41 @@ impl Traders {
     pub(super) fn start(options: FailoverOptions) -> Result<Traders> {
         let load = FailoverLoad::open(&options).context("the traders cannot start")?;
         let epoch = load.epoch();
+        let rate = options.rate;
         let shared = Arc::new(Shared::default());
         let of_thread = Arc::clone(&shared);
         let thread =
             Worker::spawn("traders", move |stop| trade(load, &options, &of_thread, &stop))?;
-        Ok(Traders { epoch, shared, thread: Some(thread) })
+        Ok(Traders { epoch, rate, suggested_rate: None, shared, thread: Some(thread) })
+    }
+
+    /// Watches the load for some seconds, and says so if `carrier` cannot carry it.
+    #[allow(clippy::print_stderr, reason = "progress, not a log line")]
+    pub(super) fn check_load(
+        &mut self,
+        carrier: &str,
+        interrupt_check: InterruptCheck<'_>,
+    ) -> Result<()> {
+        self.allow_pause(false);
+        let began_us = self.now_us();
+        let completed_before = self.shared.completed.load(Ordering::Acquire);
+        thread::sleep(LOAD_CHECK_TIME);
+        if wait_until(LOAD_CHECK_EXTRA_TIME, interrupt_check, || self.is_on_schedule())? {
+            return Ok(());
+        }
+        let elapsed_us = self.now_us() - began_us;
+        let completed =
+            self.shared.completed.load(Ordering::Acquire).saturating_sub(completed_before);
+        self.suggested_rate = suggested_rate(self.rate, completed, elapsed_us);
+        if let Some(suggested) = self.suggested_rate {
+            eprintln!(
+                "drill: {carrier} cannot carry {} orders a second, and reached {}. It can carry --load {suggested}. \
+                 The drill goes on",
+                self.rate,
+                completed * 1_000_000 / elapsed_us
+            );
+        }
+        Ok(())
     }
 
     pub(super) fn now_us(&self) -> u64 {
@@ -151,13 +194,13 @@ impl Traders {
         let requests = self.requests()?;
         let newest_us = requests.accepted_after(0).next().map_or(0, |request| request.sent_us);
         let mut recent = requests.accepted_after(newest_us.saturating_sub(LATE_US));
-        Ok(recent.all(|request| request.latency_us() <= LATE_US))
+        Ok(recent.all(|request| !requests.is_late(request)))
     }
 
     /// Stops sending, and waits until they know the outcome of each order.
     pub(super) fn finish(mut self) -> Result<(Requests, Load)> {
         self.thread.iter().for_each(Worker::stop);
-        let load = self.join()?;
+        let load = Load { suggested: self.suggested_rate, ..self.join()? };
         Ok((std::mem::take(&mut *self.shared.requests.lock()), load))
     }
 
@@ -188,6 +231,7 @@ fn trade(
         }
     };
     let mut probe_at_us = 0;
+    let mut slow_probe_at_us = 0;
     let mut overload = Overload::default();
     while !stop.load(Ordering::Acquire) {
         // Without orders in flight, a lag comes from an outage.
@@ -201,9 +245,12 @@ fn trade(
         }
         let is_hurried = !is_paused && now_us() < shared.probe_until_us.load(Ordering::Acquire);
         let is_sparse = is_paused || options.rate * SLOW_PROBE_INTERVAL_US < 1_000_000;
-        if (is_hurried || is_sparse) && now_us() >= probe_at_us {
-            probe_at_us =
-                now_us() + if is_hurried { PROBE_INTERVAL_US } else { SLOW_PROBE_INTERVAL_US };
+        if is_sparse && now_us() >= slow_probe_at_us {
+            slow_probe_at_us = now_us() + SLOW_PROBE_INTERVAL_US;
+            (0..options.nodes.len()).for_each(|node| load.send_extra(node, 1, u64::MAX));
+        }
+        if is_hurried && now_us() >= probe_at_us {
+            probe_at_us = now_us() + PROBE_INTERVAL_US;
             (0..options.nodes.len())
                 .for_each(|node| load.send_extra(node, 1, PROBES_IN_FLIGHT_MAX));
         }
@@ -214,11 +261,13 @@ fn trade(
         let idle_time = if load.in_flight() == 0 { load.idle_time() } else { Duration::ZERO };
         thread::sleep(idle_time.clamp(POLL_INTERVAL, IDLE_INTERVAL));
         load.poll()?;
+        shared.completed.store(load.completed(), Ordering::Release);
         if let Some(mut requests) = shared.requests.try_lock() {
             record(&mut load, &mut requests);
         }
     }
-    let reached = Load::of(options, load.completed(), now_us());
+    let elapsed_us = now_us().saturating_sub(shared.requests.lock().round_trip_us());
+    let reached = Load::of(options, load.completed(), elapsed_us);
     while load.in_flight() > 0 {
         thread::sleep(POLL_INTERVAL);
         load.poll()?;
@@ -255,6 +304,7 @@ mod tests {
             }],
             rate: 1_000,
             name: "t".to_owned(),
+            has_only_probes: false,
         }
     }
 

@@ -8,6 +8,7 @@ mod advice;
 mod backtest;
 mod behind;
 mod bnb;
+mod bot_drill;
 mod bot_quirks;
 mod checkpoints;
 mod cluster;

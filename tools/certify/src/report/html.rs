@@ -33,7 +33,7 @@ pub(super) fn page(report: &Report) -> String {
         escaped(&report.command),
         OUTCOMES.map(total).concat(),
         report.duration / 1_000,
-        kind_table(report)
+        kind_table(report) + &report.drill_html
     );
     let mut verdicts: Vec<&Verdict> = report.verdicts.iter().collect();
     verdicts.sort_by_key(|it| std::cmp::Reverse(it.outcome));

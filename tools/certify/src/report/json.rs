@@ -19,8 +19,8 @@ pub(super) fn document(report: &Report) -> String {
         "durationMs": report.duration,
         "scenarios": report.verdicts.iter().map(scenario).collect::<Vec<_>>(),
     });
-    if let Some(conditions) = &report.conditions {
-        document["conditions"] = conditions.clone();
+    for (name, value) in &report.drill_fields {
+        document[*name] = value.clone();
     }
     format!("{document:#}\n")
 }

@@ -23,9 +23,11 @@ const RANDOM_BOT: &str = "The bot differs by itself: it placed other orders in t
 pub(crate) struct Report {
     /// The status and the conclusion of a drill, which has its own rules for them.
     pub(crate) of_drill: Option<(Status, String)>,
-    /// What a drill has tested: for people, and as JSON.
+    /// What a drill has tested.
     pub(crate) facts: Vec<Fact>,
-    pub(crate) conditions: Option<Value>,
+    /// What a drill adds to the top of the page, and to the JSON document.
+    pub(crate) drill_html: String,
+    pub(crate) drill_fields: Vec<(&'static str, Value)>,
     /// The bot's command line.
     pub(crate) command: String,
     pub(crate) verdicts: Vec<Verdict>,

@@ -18,6 +18,10 @@ impl Timeline {
         let mut charts = String::from_iter((0..self.responses.len()).map(|node| self.node(node)));
         charts +=
             &self.clients("Longest latency", "latency", Unit::Microseconds, &self.latencies_us);
+        if !self.outages.times_us.is_empty() {
+            charts +=
+                &self.clients("Outage", "outage", Unit::Microseconds, &self.outages_by_bar_us);
+        }
         if let failed @ 1.. = self.failures.iter().sum::<u64>() {
             let title = format!("Rejected or without a response: {failed}");
             charts += &self.clients(&title, "failed", Unit::Orders, &self.failures);

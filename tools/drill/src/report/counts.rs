@@ -7,7 +7,6 @@ use load::Latencies;
 
 use crate::check::{Difference, Finding};
 use crate::requests::Requests;
-use crate::traders::LATE_US;
 
 #[derive(Debug, Clone, Default)]
 pub(crate) struct OrderCounts {
@@ -81,7 +80,6 @@ impl OrderCounts {
 /// The time from the start of an outage to the last response that was late, or whose order was due in the outage.
 pub(crate) fn backlog_us(outage_us: Range<u64>, numbers: Range<usize>, requests: &Requests) -> u64 {
     let orders = numbers.map(|number| requests.get(number));
-    let delayed =
-        orders.filter(|order| order.due_us < outage_us.end || order.latency_us() > LATE_US);
+    let delayed = orders.filter(|order| order.due_us < outage_us.end || requests.is_late(order));
     delayed.map(|order| order.ended_us).fold(outage_us.end, u64::max) - outage_us.start
 }

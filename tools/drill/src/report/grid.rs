@@ -23,9 +23,17 @@ impl Grid {
         mut self,
         recoveries: impl Iterator<Item = &'a Recovery>,
     ) -> Grid {
+        let recoveries = Vec::from_iter(recoveries);
         self.headings.extend(Recovery::HEADINGS);
-        for (row, recovery) in self.rows.iter_mut().zip(recoveries) {
+        for (row, recovery) in self.rows.iter_mut().zip(&recoveries) {
             row.cells.extend(recovery.cells());
+        }
+        // This figure alone can miss the RPO, so it stands before it. The last two columns are the RPO and the verdict.
+        if recoveries.iter().any(|recovery| !recovery.possible_loss.is_zero()) {
+            self.headings.insert(self.headings.len() - 2, "Possible loss");
+            for (row, recovery) in self.rows.iter_mut().zip(&recoveries) {
+                row.cells.insert(row.cells.len() - 2, recovery.possible_loss_text());
+            }
         }
         self
     }

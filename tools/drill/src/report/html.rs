@@ -18,7 +18,7 @@ const DETAIL_COLUMNS: [Column; 8] = [
     ("No response", |row| row.counts.unknown.to_string()),
     ("No response, executed", |row| row.counts.executed.to_string()),
     ("Elections", |row| row.elections.to_string()),
-    ("Downtime", |row| time_text(row.downtime.total_us)),
+    ("Usual wait", |row| time_text(row.usual_wait_us)),
     ("Downtime budget", |row| format!("{}.{} %", row.budget_share() / 10, row.budget_share() % 10)),
 ];
 
@@ -37,11 +37,13 @@ const CLIENT_COLUMNS: [Column; 7] = [
 const CLIENT_NOTES: &str = "\
     <dt>Orders<dd>Orders and cancels, with those before and after each fault. Each is in one row.\
     <dt>Latency<dd>From an order's time in the schedule to its response.\
-    <dt>Backlog<dd>From the fault until the waiting orders were answered, and no response was 100&nbsp;ms late.";
+    <dt>Backlog<dd>From the fault until the waiting orders were answered, and no response took 100&nbsp;ms more than the fastest.";
 
 const RESULT_NOTES: &str = "\
     <dt>Failover<dd>The time from the fault to the first response to a new order at another node.\
-    <dt>Outage, RTO<dd>The longest time in which no node served an order, and the most that is allowed.\
+    <dt>Outage, RTO<dd>The longest time in which no node served an order, and the most that is allowed. A wait that \
+    was usual before the fault is no outage.\
+    <dt>Downtime<dd>All outages of the worst run together. Without --rto, the RTO limits this sum too.\
     <dt>Lost orders<dd>Acknowledged orders and cancels that a log lacks, in all runs.\
     <dt>Lost time, RPO<dd>From the oldest lost order of a run to its fault, and the most that is allowed.\
     <dt>Marks<dd>A dot: all is well. A triangle: a target was missed. A ring: it was not checked, or only in part. \
@@ -49,7 +51,8 @@ const RESULT_NOTES: &str = "\
 
 const DETAIL_NOTES: &str = "\
     <dt>No response<dd>The trader queried the order by its client order id, and never sent it again.\
-    <dt>Downtime<dd>All times of the worst run in which no node served an order.\
+    <dt>Usual wait<dd>How long no node served an order, at least twice, before a fault. An outage is over half as long \
+    again, or a response was lost in it.\
     <dt>Downtime budget<dd>The downtime, as a share of the 8.64&nbsp;s a day that an \
     availability of 99.99&nbsp;% allows.";
 
@@ -124,8 +127,12 @@ fn timelines(report: &Report) -> String {
     let mut html =
         "<h2>The worst run of each fault</h2>\n<p>The shaded time is the fault. The axis counts from its start.</p>\n".to_owned();
     for row in &report.rows {
-        let note = format!("downtime {}", time_text(row.downtime.total_us));
-        html += &row.slowest.html(row.fault.title(), &note);
+        for timeline in [&row.slowest].into_iter().chain(&row.with_longest_outage) {
+            let downtime = time_text(timeline.outages.total_us());
+            let outage = time_text(timeline.outages.longest_us());
+            html += &timeline
+                .html(row.fault.title(), &format!("downtime {downtime}, longest outage {outage}"));
+        }
     }
     html
 }

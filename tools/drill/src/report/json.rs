@@ -23,7 +23,8 @@ pub(super) fn document(report: &Report, enforce_targets: bool) -> String {
         "faults": report.rows.iter().map(fault).collect::<Vec<_>>(),
         "broken": report.all_violations(),
         "checks": report.checks.iter().map(check).collect::<Vec<_>>(),
-        "missed": report.all_missed(true),
+        "missed": report.all_missed(enforce_targets),
+        "missedWithAims": report.all_missed(true),
         "leftOut": report.left_out,
     });
     format!("{document:#}\n")
@@ -40,6 +41,7 @@ pub(crate) fn load(load: &Load) -> Value {
         "isReached": load.shortfall().is_none(),
         "pausedSeconds": load.paused_seconds,
         "symbols": load.symbols,
+        "suggested": load.suggested,
     })
 }
 
@@ -57,7 +59,7 @@ pub(crate) fn with_counts(mut row: Value, counts: &OrderCounts) -> Value {
     row
 }
 
-fn fault(row: &Row) -> Value {
+pub(crate) fn fault(row: &Row) -> Value {
     let [p50, p99, max] = row.first_us;
     let fields = json!({
         "fault": row.fault.title(),
@@ -67,6 +69,7 @@ fn fault(row: &Row) -> Value {
         "aimUs": row.target.map(|aim| json!({ "p50": aim.p50_us, "p99": aim.p99_us })),
         "downtimeUs": row.downtime.total_us,
         "longestOutageUs": row.downtime.longest_us,
+        "usualWaitUs": row.usual_wait_us,
         "elections": row.elections,
         "longestWaitUs": row.wait_us,
         "longestWaitCutOffUs": row.cut_off_us,
@@ -84,5 +87,6 @@ fn timeline(timeline: &Timeline) -> Value {
         "faultInterval": timeline.signal_bar,
         "longestLatencyUs": timeline.latencies_us,
         "failedOrders": timeline.failures,
+        "outageUs": timeline.outages_by_bar_us,
     })
 }

@@ -4,6 +4,7 @@ use html_page::junit::{Case, Status, Suite};
 
 use super::OrderCounts;
 use super::summary::{Report, milliseconds};
+use crate::recovery::time_text;
 use crate::verdict::{Check, Verdict};
 
 pub(super) fn suite(report: &Report, enforce_targets: bool) -> String {
@@ -23,7 +24,7 @@ pub(super) fn suite(report: &Report, enforce_targets: bool) -> String {
     let slowest = report.rows.iter().map(|row| row.first_us[2]).max().unwrap_or(0);
     let mut summary = format!("slowest first answer: {} ms", milliseconds(slowest));
     let downtime = report.rows.iter().map(|row| row.downtime.total_us).max().unwrap_or(0);
-    summary += &format!("; most downtime in a run: {} ms", milliseconds(downtime));
+    summary += &format!("; most downtime in a run: {}", time_text(downtime));
     if let Some(shortfall) = report.load.shortfall() {
         summary += &format!("; {shortfall}");
         if enforce_targets {

@@ -5,11 +5,12 @@ use std::time::Duration;
 
 use serde_json::Value;
 
-use super::{Report, html, json, junit, publish};
+use super::{Report, html, json, junit, publish, table};
 use crate::check::{Difference, Finding};
 use crate::conditions::{Conditions, NodeSettings};
-use crate::failover::{Outcome, Run};
 use crate::fault::Fault;
+use crate::measurement::{Outcome, Run};
+use crate::outages::Outages;
 use crate::recovery::RecoveryTargets;
 use crate::requests::{OrderOutcome, Request, Requests};
 use crate::traders::Load;
@@ -23,6 +24,7 @@ fn outcome(fault: Fault, runs: u64) -> Outcome {
     let run = |number: u64| Run {
         fault,
         victim: 1,
+        calm_us: 0..0,
         signal_us: number * RUN_US,
         healed_us: number * RUN_US + 1_000,
         ended_us: number * RUN_US + RUN_US / 2,
@@ -54,7 +56,7 @@ fn add_order(outcome: &mut Outcome, node: u8, time_us: Range<u64>) {
 }
 
 /// A kill for each list, which has the lengths of that run's outages.
-fn kills_with_outages(runs: &[&[u64]]) -> Outcome {
+pub(crate) fn kills_with_outages(runs: &[&[u64]]) -> Outcome {
     let mut outcome = outcome(Fault::Kill, runs.len() as u64);
     for (number, outages_us) in (1..).zip(runs) {
         let mut start_us = number * RUN_US;
@@ -84,6 +86,7 @@ fn check(report: &Report, enforce_targets: bool, missed: Option<&str>) {
     let document: Value = serde_json::from_str(&json::document(report, enforce_targets)).unwrap();
     assert_eq!(document["isPassed"], is_passed);
     assert_eq!(document["conclusion"], verdict);
+    assert_eq!(document["missed"].as_array().unwrap().len(), notes.len());
     assert_eq!(html::page(report, enforce_targets).contains(">Passed<"), is_passed);
     assert_eq!(junit::suite(report, enforce_targets).contains("failures=\"0\""), is_passed);
 }
@@ -102,6 +105,48 @@ fn a_days_budget_limits_each_outage_and_the_sum_of_one_run() {
     for (runs, missed) in cases {
         check(&Report::of(&kills_with_outages(runs), false), false, missed);
     }
+}
+
+#[test]
+fn every_form_and_the_charts_have_the_downtime_and_the_longest_outage() {
+    // The last outage of the first run comes after that run seemed to be over.
+    let mut outcome = kills_with_outages(&[&[4_000_000, 4_000_000, 4_000_000], &[5_000_000]]);
+    outcome.runs[0].ended_us = RUN_US + 5_000_000;
+    let report = Report::of(&outcome, false);
+    let printed = table(&report, false);
+    let row = printed.lines().find(|line| line.starts_with("leader killed")).unwrap();
+    assert!(row.contains(" 12.00 s  5.00 s  8.64 s ") && row.ends_with(" missed"), "{row}");
+
+    let document: Value = serde_json::from_str(&json::document(&report, false)).unwrap();
+    let fault = &document["faults"][0];
+    assert_eq!([&fault["downtimeUs"], &fault["longestOutageUs"]], [12_000_000, 5_000_000]);
+    let bars = fault["slowestRun"]["outageUs"].as_array().unwrap();
+    assert_eq!(bars.iter().filter_map(Value::as_u64).sum::<u64>(), 12_000_000);
+
+    let page = html::page(&report, false);
+    for part in [
+        "\"Downtime\">12.00 s",
+        "\"Outage\">5.00 s",
+        "downtime 12.00 s, longest outage 4.00 s",
+        "downtime 5.00 s, longest outage 5.00 s",
+    ] {
+        assert!(page.contains(part), "{part}");
+    }
+    assert!(junit::suite(&report, false).contains("most downtime in a run: 12.00 s"));
+}
+
+#[test]
+fn each_run_is_compared_with_the_waits_before_its_own_fault() {
+    let mut outcome = outcome(Fault::Transfer, 2);
+    for run in &mut outcome.runs {
+        run.calm_us = run.signal_us - 1_000_000..run.signal_us;
+    }
+    // The cluster is slow from the second run's undisturbed time on.
+    for start_us in [RUN_US, 2 * RUN_US - 900_000, 2 * RUN_US - 500_000, 2 * RUN_US] {
+        add_order(&mut outcome, 1, start_us..start_us + 300_000);
+    }
+    let downtimes_us = Vec::from_iter(outcome.outages().iter().map(Outages::total_us));
+    assert_eq!(downtimes_us, [900_000, 0]);
 }
 
 #[test]

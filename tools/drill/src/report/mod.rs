@@ -8,7 +8,7 @@ pub(crate) mod html;
 pub(crate) mod json;
 pub(crate) mod junit;
 #[cfg(test)]
-mod limits;
+pub(crate) mod limits;
 #[cfg(test)]
 mod planted;
 mod summary;
@@ -27,7 +27,7 @@ pub(crate) use counts::OrderCounts;
 pub(crate) use grid::{Grid, GridRow};
 pub(crate) use summary::{Report, milliseconds, percentile};
 use table::table;
-pub(crate) use table::terminal_text;
+pub(crate) use table::{heading_lines, outage_grid, terminal_text};
 pub(crate) use timeline::Timeline;
 
 /// Prints the report, and writes its files. Returns whether the drill has passed, which decides its exit status.

@@ -8,9 +8,9 @@ use clap::ValueEnum;
 use super::{Conclusion, Report, html, json, junit, table};
 use crate::check::check;
 use crate::conditions::{Conditions, NodeSettings};
-use crate::failover::{Outcome, Run};
 use crate::fault::Fault;
 use crate::ledger::Ledger;
+use crate::measurement::{Outcome, Run};
 use crate::recovery::RecoveryTargets;
 use crate::requests::{Completion, OrderOutcome, Request, Requests};
 use crate::traders::Load;
@@ -80,6 +80,7 @@ impl Drill {
         let run = Run {
             fault,
             victim: 1,
+            calm_us: 0..FAULT_MS * 1_000,
             signal_us: FAULT_MS * 1_000,
             healed_us: 6_000_000,
             ended_us: 7_000_000,
@@ -300,6 +301,7 @@ fn an_rpo_below_the_possible_loss_is_missed_even_if_nothing_was_lost() {
         let targets = RecoveryTargets { rto: None, rpo: rpo_ms.map(Duration::from_millis) };
         let report = Drill::new([0; 3]).judged(Fault::Power, durability, targets);
         assert_eq!(report.total.lost, 0);
+        assert_eq!(table(&report, false).contains("Possible loss"), durability != "sync");
         assert_all_forms_agree(&report, is_passed);
     }
 }

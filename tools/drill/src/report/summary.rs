@@ -11,9 +11,9 @@ use super::counts::{OrderCounts, backlog_us};
 use super::timeline::Timeline;
 use crate::check::{Difference, Finding};
 use crate::conditions::Conditions;
-use crate::failover::{Outcome, Run};
 use crate::fault::{FailoverTarget, Fault};
-use crate::outages::{Downtime, Outages};
+use crate::measurement::{Outcome, Run};
+use crate::outages::Outages;
 use crate::power;
 use crate::recovery::{DOWNTIME_BUDGET_US, Loss, Recovery};
 use crate::requests::{Completion, Request};
@@ -63,8 +63,9 @@ pub(crate) struct Row {
     /// The time to the first new response: p50, p99 and maximum.
     pub(crate) first_us: [u64; 3],
     pub(crate) target: Option<FailoverTarget>,
-    /// The longest outage of all runs, and the highest sum of one run's outages.
     pub(crate) downtime: Downtime,
+    /// The longest of the runs' usual waits.
+    pub(crate) usual_wait_us: u64,
     pub(crate) recovery: Recovery,
     /// Whether another node could have served the clients.
     is_cluster: bool,
@@ -86,19 +87,30 @@ pub(crate) struct Row {
     pub(crate) ahead_ms: u64,
     /// The run with the most downtime.
     pub(crate) slowest: Timeline,
+    /// The run with the longest outage, if that is another one.
+    pub(crate) with_longest_outage: Option<Timeline>,
+}
+
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Downtime {
+    /// The longest outage of all runs.
+    pub(crate) longest_us: u64,
+    /// The highest sum of one run's outages.
+    pub(crate) total_us: u64,
 }
 
 impl Report {
     pub(crate) fn of(outcome: &Outcome, is_busy: bool) -> Report {
         let Outcome { runs, requests, findings, .. } = outcome;
-        let outages = Outages::of(0..requests.count(), requests);
+        let mut outages = outcome.outages().into_iter();
         let mut rows = Vec::new();
         let mut began_us = 0;
         let mut groups = runs.chunk_by(|run, next| run.fault == next.fault).peekable();
         while let Some(group) = groups.next() {
             let last = groups.peek().and(group.last());
             let ended_us = last.map_or(u64::MAX, |run| run.ended_us);
-            rows.push(Row::of(group, began_us..ended_us, outcome, &outages, is_busy));
+            let of_group = Vec::from_iter(outages.by_ref().take(group.len()));
+            rows.push(Row::of(group, began_us..ended_us, outcome, &of_group, is_busy));
             began_us = ended_us;
         }
         let mut violations = Vec::new();
@@ -233,6 +245,19 @@ fn loss_of(runs: &[Run], numbers: &Range<usize>, outcome: &Outcome) -> Loss {
     total
 }
 
+/// It shows all outages of the run, also those after its recovery.
+fn timeline(run: &Run, outages: &Outages, outcome: &Outcome) -> Timeline {
+    let last_outage_us = outages.times_us.last().map_or(0, |outage| outage.end);
+    let timeline = Timeline::around(
+        run.signal_us..run.healed_us,
+        run.ended_us.max(last_outage_us) + AFTER_US,
+        outages.clone(),
+        &outcome.requests,
+        &outcome.roles,
+    );
+    Timeline { victim: if run.fault.hits_all() { 0 } else { run.victim }, ..timeline }
+}
+
 /// A sentence for each of the first orders with this violation, and one for the rest.
 fn describe<'a>(findings: impl Iterator<Item = &'a Finding>, what: Difference) -> Vec<String> {
     let mut found = findings.filter(|finding| finding.what == what);
@@ -247,12 +272,12 @@ fn describe<'a>(findings: impl Iterator<Item = &'a Finding>, what: Difference) -
 }
 
 impl Row {
-    /// `runs` follow each other, and have one fault. The row has the orders that were sent in `time_us`.
+    /// `runs` follow each other, and have one fault. `outages` has an entry for each. The row has the orders that were sent in `time_us`.
     fn of(
         runs: &[Run],
         time_us: Range<u64>,
         outcome: &Outcome,
-        outages: &Outages,
+        outages: &[Outages],
         is_busy: bool,
     ) -> Row {
         let Outcome { requests, findings, roles, targets, .. } = outcome;
@@ -269,16 +294,27 @@ impl Row {
         let possible_loss =
             if fault == Fault::Power { outcome.conditions.power_loss_max } else { Duration::ZERO };
         let rpo_us = if possible_loss.is_zero() { 0 } else { targets.rpo_us().unwrap_or(0) };
+        let worst_run = |figure: fn(&Outages) -> u64| {
+            runs.iter()
+                .zip(outages)
+                .max_by_key(|(_, outages)| figure(outages))
+                .expect("a row has runs")
+        };
+        let (slowest_run, most_downtime) = worst_run(Outages::total_us);
+        let (longest_run, longest) = worst_run(Outages::longest_us);
+        let downtime =
+            Downtime { longest_us: longest.longest_us(), total_us: most_downtime.total_us() };
         let mut row = Row {
             fault,
             runs: runs.len() as u64,
             first_us: [50, 99, 100].map(|percent| percentile(&firsts, percent)),
             target: if roles.len() > 1 { fault.target(is_busy) } else { None },
-            downtime: Downtime::default(),
+            downtime,
+            usual_wait_us: outages.iter().map(|of_run| of_run.usual_wait_us).max().unwrap_or(0),
             recovery: Recovery {
-                outage_us: None,
+                outage_us: Some(downtime.longest_us),
                 rto_us: targets.rto_us(),
-                downtime_us: None,
+                downtime_us: targets.rto.is_none().then_some(downtime.total_us),
                 loss: loss_of(runs, &numbers, outcome),
                 rpo_us: Some(rpo_us),
                 possible_loss,
@@ -293,18 +329,12 @@ impl Row {
             cut_off_us: 0,
             return_us: runs.iter().map(|run| run.return_us).max().unwrap_or(0),
             ahead_ms: runs.iter().map(|run| run.ahead_ms).max().unwrap_or(0),
-            slowest: Timeline::default(),
-        };
-        // An outage belongs to the last fault before it, also if that fault seemed to be over.
-        let downtime = |run: &Run| {
-            let next = outcome.runs.iter().find(|next| next.signal_us > run.signal_us);
-            outages.downtime(run.signal_us..next.map_or(u64::MAX, |next| next.signal_us))
+            slowest: timeline(slowest_run, most_downtime, outcome),
+            with_longest_outage: (most_downtime.longest_us() < downtime.longest_us)
+                .then(|| timeline(longest_run, longest, outcome)),
         };
         let mut began_us = time_us.start;
         for run in runs {
-            let Downtime { longest_us, total_us } = downtime(run);
-            row.downtime.longest_us = row.downtime.longest_us.max(longest_us);
-            row.downtime.total_us = row.downtime.total_us.max(total_us);
             let numbers = requests.sent_in(began_us..run.ended_us);
             began_us = run.ended_us;
             numbers.clone().for_each(|number| row.add_wait(requests.get(number), run));
@@ -312,18 +342,7 @@ impl Row {
                 backlog_us(run.signal_us..run.signal_us + run.first_us, numbers, requests);
             row.backlog_us = row.backlog_us.map(|longest| longest.max(backlog_us));
         }
-        row.recovery.outage_us = Some(row.downtime.longest_us);
-        row.recovery.downtime_us = targets.rto.is_none().then_some(row.downtime.total_us);
         row.counts.lost = row.recovery.loss.orders;
-        if let Some(run) = runs.iter().max_by_key(|run| downtime(run).total_us) {
-            row.slowest = Timeline::around(
-                run.signal_us..run.healed_us,
-                run.ended_us + AFTER_US,
-                requests,
-                roles,
-            );
-            row.slowest.victim = if fault.hits_all() { 0 } else { run.victim };
-        }
         row
     }
 

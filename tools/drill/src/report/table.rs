@@ -14,6 +14,7 @@ pub(super) type Column = (&'static str, fn(&Row) -> String);
 const RUNS: Column = ("Runs", |row| row.runs.to_string());
 const MEDIAN: Column = ("Median failover", |row| time_text(row.first_us[0]));
 const P99: Column = ("p99 failover", |row| time_text(row.first_us[1]));
+const DOWNTIME: Column = ("Downtime", |row| time_text(row.downtime.total_us));
 const AIM: Column = ("Aim, median / p99", |row| {
     let text = |aim: FailoverTarget| format!("{} / {} ms", aim.p50_us / 1_000, aim.p99_us / 1_000);
     row.target.map_or_else(|| "none".to_owned(), text)
@@ -40,15 +41,32 @@ pub(crate) fn terminal_text(
     notes: &[String],
     verdict: &str,
 ) -> String {
-    let mut text = String::new();
-    for fact in facts.iter().filter(|fact| ["Nodes", "Build", "Load"].contains(&fact.name)) {
-        text += &format!("{}: {}\n", fact.name, fact.text);
-    }
+    let mut text = heading_lines(facts);
     text += &format!("\n{}\n", results.text());
     for note in notes {
         text += &format!("{note}\n");
     }
     format!("{text}{verdict}\n")
+}
+
+/// The facts that a terminal shows.
+pub(crate) fn heading_lines(facts: &[Fact]) -> String {
+    let shown =
+        facts.iter().filter(|fact| ["Cluster", "Nodes", "Build", "Load"].contains(&fact.name));
+    shown.map(|fact| format!("{}: {}\n", fact.name, fact.text)).collect()
+}
+
+/// The results without the failover times and the RPO, for a drill that allows no loss.
+pub(crate) fn outage_grid(report: &Report) -> Grid {
+    let columns: [Column; 6] = [
+        RUNS,
+        DOWNTIME,
+        ("Outage", |row| time_text(row.downtime.longest_us)),
+        ("RTO", |row| time_text(row.recovery.rto_us)),
+        ("Lost orders", |row| row.counts.lost.to_string()),
+        ("Targets", |row| row.recovery.verdict().to_owned()),
+    ];
+    grid(report, &columns, false)
 }
 
 /// Each fault's outage and loss beside their targets.
@@ -60,6 +78,7 @@ pub(super) fn results(report: &Report, enforce_targets: bool) -> Grid {
     if enforce_targets {
         columns.push(AIM);
     }
+    columns.push(DOWNTIME);
     let recoveries = report.rows.iter().map(|row| &row.recovery);
     grid(report, &columns, enforce_targets).with_recoveries(recoveries)
 }

@@ -5,9 +5,9 @@ use std::time::Duration;
 use cli_support::build_profile;
 
 use super::super::check::{Difference, Finding};
-use super::super::conditions::{Conditions, NodeSettings};
-use super::super::failover::{Outcome, Run};
+use super::super::conditions::{ClusterName, Conditions, NodeSettings};
 use super::super::fault::Fault;
+use super::super::measurement::{Outcome, Run};
 use super::super::recovery::RecoveryTargets;
 use super::super::requests::{Completion, OrderOutcome, Request, Requests};
 use super::super::roles::Role;
@@ -20,6 +20,7 @@ fn run(number: u64, first_us: u64) -> Run {
     Run {
         fault: Fault::Kill,
         victim: 1,
+        calm_us: 0..0,
         signal_us,
         healed_us: signal_us + 300_000,
         ended_us: signal_us + 900_000,
@@ -55,6 +56,7 @@ fn outcome() -> Outcome {
             is_on_schedule: true,
             paused_seconds: 0,
             symbols: 1,
+            suggested: None,
         },
         findings: vec![Finding { what: Difference::Unanswered, number: 2, node: 1 }],
         damages: Vec::new(),
@@ -225,9 +227,10 @@ fn a_load_that_was_not_reached_is_in_every_verdict_and_is_a_missed_target() {
         is_on_schedule: false,
         paused_seconds: 0,
         symbols: 100,
+        suggested: Some(1_000),
     };
     let report = Report::of(&Outcome { load, runs: vec![run(1, 4_000)], ..outcome() }, false);
-    let shortfall = "the load was only 2000 orders a second, not 43000";
+    let shortfall = "the load was only 2000 orders a second, not 43000: use --load 1000";
     assert_eq!(report.all_missed(true)[0], shortfall);
     let paused = Load { is_on_schedule: true, paused_seconds: 7, ..load };
     assert!(paused.shortfall().unwrap().contains("paused for 7 s"));
@@ -260,6 +263,20 @@ fn every_form_says_what_was_tested() {
             ["2026-01-31", "host1", "0.1.0", "0.2.0", "async", "log.archive=true", "own cache"]
         {
             assert!(text.contains(fact), "{fact}: {text}");
+        }
+    }
+}
+
+#[test]
+fn every_form_names_a_users_cluster() {
+    let addresses = vec!["http://one.test:8080".to_owned(), "https://two.test".to_owned()];
+    let cluster = Some(ClusterName { file: "staging.toml".to_owned(), addresses });
+    let conditions = Conditions { cluster, ..Conditions::default() };
+    let report = Report::of(&Outcome { conditions, ..outcome() }, false);
+    for form in [table, html::page, json::document, junit::suite] {
+        let text = form(&report, false);
+        for part in ["staging.toml", "http://one.test:8080", "https://two.test"] {
+            assert!(text.contains(part), "{part}: {text}");
         }
     }
 }

@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 
+use crate::outages::Outages;
 use crate::requests::Requests;
 use crate::roles::{Changes, Role};
 
@@ -26,13 +27,17 @@ pub(crate) struct Timeline {
     pub(crate) roles: Vec<Vec<(usize, Role)>>,
     pub(crate) signal_bar: usize,
     pub(crate) healed_bar: usize,
+    pub(crate) outages: Outages,
+    /// The part of each bar that is within an outage.
+    pub(crate) outages_by_bar_us: Vec<u64>,
 }
 
 impl Timeline {
-    /// From shortly before a fault up to `end`. All times are in microseconds.
+    /// From shortly before a fault up to `end`, which is after its outages. All times are in microseconds.
     pub(crate) fn around(
         fault: Range<u64>,
         end: u64,
+        outages: Outages,
         requests: &Requests,
         roles: &[Changes],
     ) -> Timeline {
@@ -46,6 +51,15 @@ impl Timeline {
             before.into_iter().chain(during).map(|(at, role)| (bar(*at), *role)).collect()
         };
         let empty = vec![0; bar(end) + 1];
+        let mut outages_by_bar_us = empty.clone();
+        for outage in &outages.times_us {
+            for (length_us, start_us) in
+                outages_by_bar_us.iter_mut().zip((begin..).step_by(bar_us as usize))
+            {
+                *length_us +=
+                    outage.end.min(start_us + bar_us).saturating_sub(outage.start.max(start_us));
+            }
+        }
         let mut timeline = Timeline {
             victim: 0,
             bar_us,
@@ -55,6 +69,8 @@ impl Timeline {
             roles: roles.iter().map(shown).collect(),
             signal_bar: bar(fault.start),
             healed_bar: bar(fault.end),
+            outages,
+            outages_by_bar_us,
         };
         for request in requests.iter().filter(|request| (begin..end).contains(&request.ended_us)) {
             let bar = bar(request.ended_us);

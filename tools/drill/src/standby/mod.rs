@@ -22,6 +22,7 @@ use crate::conditions::Conditions;
 use crate::injector::interrupt_check;
 use crate::ledger::Ledger;
 use crate::links::Rule;
+use crate::measurement::new_drill_name;
 use crate::options::DrillStandby;
 use crate::recovery::RecoveryTargets;
 use crate::scratch::Scratch;
@@ -82,7 +83,7 @@ fn run(
     let nodes = usize::from(args.nodes);
     let client = sites.client().clone();
     let conditions = Conditions::of(&mut *sites)?;
-    let name = format!("drill{:x}", sdk::unix_ms() / 1_000);
+    let name = new_drill_name();
     let credentials = sites.credentials(traders::count(nodes))?;
     let traders = Traders::start(FailoverOptions {
         nodes: client.ws(),
@@ -90,6 +91,7 @@ fn run(
         symbols: sites.symbols()?,
         rate: args.load.into(),
         name: name.clone(),
+        has_only_probes: false,
     })?;
     let delay = Rule::Delayed(Duration::from_millis(args.delay));
     let mut drill = Drill { traders, sites, client, standby: nodes + 1, delay, signals };
@@ -98,6 +100,7 @@ fn run(
     drill.act(drill.standby, NodeAction::Stop)?;
     drill.act(drill.standby, NodeAction::Start)?;
 
+    drill.traders.check_load("this machine", &mut interrupt_check(signals))?;
     let lags_ms = drill.trade_undisturbed(drill.standby)?;
     progress("the primary's site is lost, and the standby is promoted with --force");
     let disaster = drill.lose_primary()?;

@@ -17,6 +17,7 @@ use super::checks::{Evidence, ListedLoss, Takeover};
 use crate::check::Difference;
 use crate::conditions::Conditions;
 use crate::options::DrillStandby;
+use crate::outages::Outages;
 use crate::recovery::{Loss, Recovery, RecoveryTargets, time_text};
 use crate::report::{
     Conclusion, Grid, GridRow, OrderCounts, Timeline, html, json, junit, percentile, terminal_text,
@@ -86,7 +87,13 @@ impl Report {
         let no_roles = vec![Vec::new(); usize::from(args.nodes) + 1];
         let timeline = |takeover: Takeover| {
             let fault = takeover.began_us..takeover.began_us + takeover.recovery_us;
-            Timeline::around(fault.clone(), fault.end + SHOWN_AFTER_US, requests, &no_roles)
+            Timeline::around(
+                fault.clone(),
+                fault.end + SHOWN_AFTER_US,
+                Outages::default(),
+                requests,
+                &no_roles,
+            )
         };
         let step = |title, time_us: Range<u64>, outage_us, rpo_us| {
             let numbers = requests.sent_in(time_us);
