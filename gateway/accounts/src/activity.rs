@@ -1,6 +1,7 @@
 //! The orders and fills of one account on one instrument.
 
 use std::borrow::Cow;
+use std::cell::RefCell;
 
 use history_files::{Blocks, Row, RowList};
 use protocol::command::ClientOrderId;
@@ -13,6 +14,7 @@ use rustc_hash::FxHashMap;
 
 use crate::closed::ClosedOrders;
 use crate::closed_key::NameHash;
+use crate::fill_index::FillIndex;
 use crate::futures::account::FillOutcome;
 use crate::index::Orders;
 use crate::order::Order;
@@ -94,6 +96,7 @@ pub struct Activity {
     /// The closed orders with fills. They have their own limit, so that no number of cancels evicts them.
     pub(crate) filled: ClosedOrders,
     pub fills: RowList<Fill>,
+    pub(crate) fill_index: RefCell<FillIndex>,
     /// On a contract, one for each of `fills`.
     pub(crate) outcomes: RowList<FillOutcome>,
     /// Set by the first order on a contract.
@@ -111,6 +114,7 @@ impl Activity {
             unfilled: ClosedOrders::new(owner, kept.closed_orders_max, kept.closed_orders_max),
             filled: ClosedOrders::new(owner, kept.filled_orders_max(), kept.closed_orders_max),
             fills: RowList::new(kept.fills_max),
+            fill_index: RefCell::default(),
             outcomes: RowList::new(kept.fills_max),
             is_contract: false,
             prevented: RowList::new(kept.closed_orders_max),
@@ -233,6 +237,8 @@ impl Activity {
     pub(crate) fn repair(&mut self, rebuilt: Option<&Activity>, now: Stamp) -> bool {
         if let Some(rebuilt) = rebuilt {
             self.fills.repair_from(&rebuilt.fills);
+            // That may have renumbered the rows.
+            self.fill_index.take();
             self.outcomes.repair_from(&rebuilt.outcomes);
             self.prevented.repair_from(&rebuilt.prevented);
             self.amendments.repair_from(&rebuilt.amendments);

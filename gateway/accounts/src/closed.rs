@@ -12,6 +12,7 @@ use protocol::{AccountId, InstrumentId, OrderId, Stamp};
 
 use crate::closed_key::{ClosedKey, NameHash};
 use crate::id_index::IdIndex;
+use crate::index_budget::may_index;
 use crate::order::Order;
 use crate::order_rows::{DetailedOrder, PackedOrder};
 use crate::page::Page;
@@ -19,6 +20,8 @@ use crate::row_index::RowIndex;
 
 /// Most searches are for an order that has just closed, and need no index.
 const SCANNED_KEYS: u64 = 32;
+/// The index of names grows in steps, so that a query can pause between them.
+const KEYS_PER_STEP: u64 = 1_024;
 
 /// The values of [`ClosedKey::list`].
 const COMPLETE: u8 = 0;
@@ -195,7 +198,7 @@ impl ClosedOrders {
             }
             self.order(&key).filter(|order| order.client_order_id == *name)
         };
-        let scan_from = |number: u64| self.keys_from(number).rev().find_map(named_order);
+        let scan_from = |number: u64| self.keys_in(number..numbers.end).rev().find_map(named_order);
         if numbers.end - first <= SCANNED_KEYS {
             return scan_from(first);
         }
@@ -213,8 +216,9 @@ impl ClosedOrders {
         candidates.filter_map(|number| self.keys.by_number(number)).find_map(named_order)
     }
 
-    fn keys_from(&self, number: u64) -> impl DoubleEndedIterator<Item = ClosedKey> {
-        self.keys.range((number - self.keys.numbers().start) as usize..self.keys.len())
+    fn keys_in(&self, numbers: Range<u64>) -> impl DoubleEndedIterator<Item = ClosedKey> {
+        let first_kept = self.keys.numbers().start;
+        self.keys.range((numbers.start - first_kept) as usize..(numbers.end - first_kept) as usize)
     }
 
     /// Returns `None` if a key is damaged. An index without it would hide the damage from later searches.
@@ -222,8 +226,17 @@ impl ClosedOrders {
         let count = (numbers.end - numbers.start) as usize;
         let index = index.filter(|index| index.can_cover(numbers));
         let mut index = index.unwrap_or_else(|| RowIndex::new(numbers.start, count));
-        self.keys_from(index.end()).for_each(|key| index.push(key.name_hash.into()));
-        Some(index).filter(|index| index.end() == numbers.end)
+        while index.end() < numbers.end {
+            let step = index.end()..numbers.end.min(index.end() + KEYS_PER_STEP);
+            if !may_index(step.end - step.start) {
+                break;
+            }
+            self.keys_in(step.clone()).for_each(|key| index.push(key.name_hash.into()));
+            if index.end() != step.end {
+                return None;
+            }
+        }
+        Some(index)
     }
 
     /// An open order has given this client order id up. Recent orders must not appear under it in its place.

@@ -1,9 +1,13 @@
 //! Pages of an account's fills, and the limit on the fills of all accounts.
 
-use protocol::{AccountId, InstrumentId, OrderId, Stamp};
+use std::ops::Range;
 
+use protocol::{AccountId, InstrumentId, OrderId, Quantity, Stamp};
+
+use crate::fill_index::ROWS_PER_GROUP;
 use crate::futures::account::FillOutcome;
 use crate::history::Absence;
+use crate::page::by_group;
 use crate::{Accounts, Activity, Fill, Page};
 
 pub struct FillPage {
@@ -12,6 +16,14 @@ pub struct FillPage {
     pub fills: Vec<(Fill, Option<FillOutcome>)>,
     /// Whether it is certain that no evicted fill belongs in the page.
     pub is_complete: bool,
+}
+
+/// The order whose fills a query asks for.
+#[derive(Clone, Copy)]
+struct WantedOrder {
+    id: OrderId,
+    /// The sum of its fills. It is unknown if the order was evicted.
+    executed: Option<Quantity>,
 }
 
 impl Accounts {
@@ -26,13 +38,15 @@ impl Accounts {
         let Some(id) = order else { return self.select_fills(account, instrument, None, page) };
         let Some(order) = self.find(account, instrument, id) else {
             if self.absence(account, instrument, id) == Absence::MayHaveFills {
-                return self.select_fills(account, instrument, Some(id), page);
+                let wanted = WantedOrder { id, executed: None };
+                return self.select_fills(account, instrument, Some(wanted), page);
             }
             return FillPage { fills: Vec::new(), is_complete: true };
         };
-        let end = if order.is_open() { Stamp::NEVER } else { order.updated };
-        let lifetime = Page { start: page.start.max(order.created), ..page.up_to(end) };
-        let mut found = self.select_fills(account, instrument, Some(id), &lifetime);
+        // Each fill updates its order.
+        let lifetime = Page { start: page.start.max(order.created), ..page.up_to(order.updated) };
+        let wanted = WantedOrder { id, executed: Some(order.executed) };
+        let mut found = self.select_fills(account, instrument, Some(wanted), &lifetime);
         // An order that was placed before the oldest kept fill may still have all of its own.
         let quantities = found.fills.iter().map(|(fill, _)| fill.quantity.0);
         found.is_complete |= quantities.fold(0, u64::saturating_add) == order.executed.0;
@@ -43,7 +57,7 @@ impl Accounts {
         &self,
         account: AccountId,
         instrument: InstrumentId,
-        order: Option<OrderId>,
+        order: Option<WantedOrder>,
         page: &Page,
     ) -> FillPage {
         let account = self.account(account);
@@ -91,7 +105,21 @@ fn common_limit(mut lengths: Vec<usize>, total_max: usize) -> Option<usize> {
 }
 
 impl Activity {
-    fn fills_in(&self, order: Option<OrderId>, page: &Page) -> Vec<(Fill, Option<FillOutcome>)> {
+    fn fills_in(
+        &self,
+        order: Option<WantedOrder>,
+        page: &Page,
+    ) -> Vec<(Fill, Option<FillOutcome>)> {
+        let indexes = self.fill_indexes_in(page);
+        let with_outcome = |index| Some((self.fills.get(index)?, self.outcome(index)));
+        match order {
+            None => page.cut(indexes.filter_map(with_outcome)),
+            Some(order) => page.cut(self.fill_indexes_of(order, indexes).filter_map(with_outcome)),
+        }
+    }
+
+    /// The indexes of the fills within the page's bounds, whatever its limit.
+    fn fill_indexes_in(&self, page: &Page) -> Range<usize> {
         // A page without a bound must not read the oldest rows, which may be on the disk or damaged.
         let mut indexes = 0..self.fills.len();
         if page.from > 0 || page.start > Stamp(0) {
@@ -101,10 +129,35 @@ impl Activity {
         if page.end < Stamp::NEVER {
             indexes.end = self.fills.partition_point(|fill| fill.stamp <= page.end);
         }
-        page.cut(indexes.filter_map(|index| {
-            let fill = self.fills.get(index)?;
-            order.is_none_or(|order| fill.order == order).then(|| (fill, self.outcome(index)))
-        }))
+        indexes
+    }
+
+    /// Selects the fills of an order. From whichever end it is read, it searches no further once it has them all.
+    fn fill_indexes_of(
+        &self,
+        order: WantedOrder,
+        indexes: Range<usize>,
+    ) -> impl DoubleEndedIterator<Item = usize> {
+        let first_kept = self.fills.numbers().start;
+        self.fill_index.borrow_mut().evict_before(first_kept);
+        let numbers = first_kept + indexes.start as u64..first_kept + indexes.end as u64;
+        let order_of = |number| Some(self.fills.by_number(number)?.order);
+        let mut found_quantity = Quantity::ZERO;
+        by_group(numbers, ROWS_PER_GROUP).flat_map(move |group| {
+            let mut found = Vec::new();
+            if order.executed == Some(found_quantity) {
+                return found;
+            }
+            for number in self.fill_index.borrow_mut().candidates(order_of, order.id, group) {
+                if let Some(fill) =
+                    self.fills.by_number(number).filter(|fill| fill.order == order.id)
+                {
+                    found_quantity.0 = found_quantity.0.saturating_add(fill.quantity.0);
+                    found.push((number - first_kept) as usize);
+                }
+            }
+            found
+        })
     }
 
     fn outcome(&self, fill_index: usize) -> Option<FillOutcome> {

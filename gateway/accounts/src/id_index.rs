@@ -11,6 +11,7 @@ use history_files::RowList;
 use protocol::OrderId;
 
 use crate::closed_key::ClosedKey;
+use crate::index_budget::may_index;
 
 const KEYS_PER_GROUP: u64 = 128;
 const ANY_ID: RangeInclusive<OrderId> = OrderId(0)..=OrderId(u64::MAX);
@@ -73,6 +74,9 @@ impl IdIndex {
         self.groups.drain(..evicted.min(self.groups.len()));
         self.first_group = first_group;
         for group in first_group + self.groups.len() as u64..kept.end / KEYS_PER_GROUP {
+            if !may_index(KEYS_PER_GROUP) {
+                return;
+            }
             self.groups.push_back(id_range(keys, group).unwrap_or(ANY_ID));
         }
     }

@@ -12,6 +12,7 @@ extern crate protocol;
 mod activity;
 mod closed;
 mod closed_key;
+mod fill_index;
 mod fills;
 mod futures;
 mod futures_events;
@@ -19,6 +20,7 @@ mod history;
 mod id_index;
 pub mod ids;
 mod index;
+mod index_budget;
 pub mod limits;
 mod lists;
 mod lookahead;
@@ -40,11 +42,13 @@ mod tests;
 
 pub use activity::{Activity, Amendment, Fill, Gone, Prevented};
 pub use fills::FillPage;
-pub use futures::account::{FillOutcome, FuturesAccount, Income, IncomeKind, Settings, Wallet};
+pub use futures::account::{FillOutcome, FuturesAccount, Settings, Wallet};
 pub use futures::algos::AlgoOrder;
+pub use futures::income::{Income, IncomeKind};
 pub use futures::margin::{MarginSummary, OpenNotionals, PositionFigures};
 pub use history::Absence;
 pub use index::FrozenOrders;
+pub use index_budget::with_index_slice;
 pub use lists::{Leg, Lists, OrderList};
 pub use order::Order;
 pub use page::{Owner, Page};
@@ -563,7 +567,7 @@ impl Accounts {
         self.placements.clear();
         for account in self.accounts.iter_mut() {
             account.known_from = stamp;
-            account.futures.income.clear();
+            account.futures.clear_income();
             account.lists.begin_after(stamp, last);
             account.activity.values_mut().for_each(|it| it.missing = Gone::before(stamp));
         }

@@ -1,6 +1,6 @@
 //! Order lists of an account.
 
-use std::collections::{BTreeMap, HashMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 
 use protocol::command::{ClientOrderId, LISTED_ORDERS_MAX};
 use protocol::event::OrderListAccepted;
@@ -69,6 +69,7 @@ impl OrderList {
 #[derive(Debug, Clone)]
 pub struct Lists {
     lists: BTreeMap<OrderListId, OrderList>,
+    open: BTreeSet<OrderListId>,
     /// Closed lists, in the order of closing.
     closed: VecDeque<OrderListId>,
     /// Those that have left `closed`, and have fills.
@@ -83,6 +84,7 @@ impl Lists {
     pub(super) fn new(seed: usize) -> Lists {
         Lists {
             lists: BTreeMap::new(),
+            open: BTreeSet::new(),
             closed: VecDeque::new(),
             executed: VecDeque::new(),
             by_client_order_id: HashMap::with_hasher(FxSeededState::with_seed(seed)),
@@ -114,21 +116,34 @@ impl Lists {
         self.lists.values()
     }
 
+    /// Returns the kept lists from this id on, ascending.
+    pub fn iter_from(&self, id: OrderListId) -> impl DoubleEndedIterator<Item = &OrderList> {
+        self.lists.range(id..).map(|(_, list)| list)
+    }
+
+    /// Returns the lists that are not done, by ascending id.
+    pub fn open(&self) -> impl Iterator<Item = &OrderList> {
+        self.open.iter().filter_map(|id| self.get(*id))
+    }
+
     pub(super) fn add(&mut self, list: OrderList) {
+        self.open.insert(list.id);
         self.by_client_order_id.insert(list.client_order_id, list.id);
         self.lists.insert(list.id, list);
     }
 
     /// Returns the open lists, then the closed ones in the order of closing.
     pub(super) fn in_order(&self) -> impl Iterator<Item = &OrderList> {
-        let open = self.lists.values().filter(|list| !list.is_done);
-        open.chain(self.executed.iter().chain(&self.closed).filter_map(|id| self.lists.get(id)))
+        self.open()
+            .chain(self.executed.iter().chain(&self.closed).filter_map(|id| self.lists.get(id)))
     }
 
     /// Restores a saved list. Returns `true` if the closed lists now exceed the limit.
     pub(super) fn load(&mut self, list: OrderList, is_named: bool, closed_max: usize) -> bool {
         if list.is_done {
             self.closed.push_back(list.id);
+        } else {
+            self.open.insert(list.id);
         }
         if is_named {
             self.by_client_order_id.insert(list.client_order_id, list.id);
@@ -158,6 +173,7 @@ impl Lists {
         };
         list.is_done = true;
         list.updated = stamp;
+        self.open.remove(&id);
         self.closed.push_back(id);
         self.closed.len() > closed_max
     }

@@ -1,5 +1,7 @@
 //! The owner and the pagination of a history query.
 
+use std::ops::Range;
+
 use protocol::command::AccountName;
 use protocol::instrument::Symbol;
 use protocol::{AccountId, InstrumentId, Stamp};
@@ -49,4 +51,16 @@ impl Page {
     pub fn holds(&self, id: u64, stamp: Stamp) -> bool {
         id >= self.from && stamp >= self.start && stamp <= self.end
     }
+}
+
+/// Splits row numbers at the multiples of `group_rows`.
+pub(crate) fn by_group(
+    numbers: Range<u64>,
+    group_rows: u64,
+) -> impl DoubleEndedIterator<Item = Range<u64>> {
+    let groups = numbers.start / group_rows..numbers.end.div_ceil(group_rows);
+    groups.map(move |group| {
+        let first = group * group_rows;
+        first.max(numbers.start)..(first + group_rows).min(numbers.end)
+    })
 }

@@ -1,6 +1,7 @@
 //! Tests of the retention of orders, order lists and income.
 
 mod history;
+mod long_history;
 
 use protocol::command::{OrderRequest, OrderTerms, account_permission};
 use protocol::event::{AccountDefined, OrderAcceptedWithTerms, OrderListAccepted};

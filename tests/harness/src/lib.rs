@@ -15,6 +15,7 @@ pub mod drills;
 pub mod history_model;
 pub mod http;
 pub mod itch_audit;
+pub mod long_history;
 pub mod metrics;
 pub mod mirror;
 pub mod modes;

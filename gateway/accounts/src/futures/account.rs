@@ -1,5 +1,6 @@
 //! The futures state of one account.
 
+use std::cell::RefCell;
 use std::collections::{BTreeMap, VecDeque};
 
 use protocol::command::ClientOrderId;
@@ -7,10 +8,12 @@ use protocol::event::OrderFilled;
 use protocol::futures::{
     ContractOptions, MarginType, Position, PositionCause, PositionChanged, PositionSide,
 };
-use protocol::{AccountId, AlgoId, Amount, AssetId, InstrumentId, Stamp, TradeId, record};
+use protocol::{AccountId, AlgoId, Amount, AssetId, InstrumentId, Stamp, record};
 
 use super::algos::{AlgoOrder, Algos};
+use super::income::{Income, IncomeIndex, IncomeKind};
 use crate::order::Order;
+use crate::page::Page;
 use crate::retention::{Kept, push_bounded};
 
 /// A futures wallet. Either part can be negative.
@@ -52,63 +55,14 @@ impl history_files::Row for FillOutcome {
     const LENGTH: usize = 17;
 }
 
-/// The saved views store the number of each kind, so new ones go last.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum IncomeKind {
-    Transfer,
-    RealisedProfit,
-    Commission,
-    Funding,
-    Insurance,
-}
-
-impl IncomeKind {
-    pub const ALL: [IncomeKind; 5] = [
-        IncomeKind::Transfer,
-        IncomeKind::RealisedProfit,
-        IncomeKind::Commission,
-        IncomeKind::Funding,
-        IncomeKind::Insurance,
-    ];
-}
-
-/// One change of a wallet's balance.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Income {
-    /// It rises within an account.
-    pub id: u64,
-    pub kind: IncomeKind,
-    /// `NONE` for a transfer.
-    pub instrument: InstrumentId,
-    /// The wallet.
-    pub asset: AssetId,
-    /// Never 0.
-    pub amount: Amount,
-    /// `NONE` unless a fill caused it.
-    pub trade: TradeId,
-    pub stamp: Stamp,
-}
-
-impl Income {
-    pub(crate) const fn transfer(asset: AssetId, amount: Amount, id: u64, stamp: Stamp) -> Income {
-        Income {
-            id,
-            kind: IncomeKind::Transfer,
-            instrument: InstrumentId::NONE,
-            asset,
-            amount,
-            trade: TradeId::NONE,
-            stamp,
-        }
-    }
-}
-
 #[derive(Debug, Clone, Default)]
 pub struct FuturesAccount {
     pub wallets: BTreeMap<AssetId, Wallet>,
     pub is_hedged: bool,
     /// The newest changes of the wallets, oldest first. Until one is evicted, they add up to the wallets.
     pub income: VecDeque<Income>,
+    evicted_income_count: u64,
+    income_index: RefCell<IncomeIndex>,
     /// The newest orders of liquidations and auto-deleveraging, oldest first. They outlive other orders.
     pub liquidations: VecDeque<Order>,
     /// The newest ones, oldest first.
@@ -158,14 +112,30 @@ impl FuturesAccount {
 
     /// Returns the algo orders that wait for their trigger, by rising id.
     pub fn open_algos(&self) -> impl DoubleEndedIterator<Item = &AlgoOrder> {
-        self.algos().filter(|it| it.is_open())
+        self.algos.open.iter().filter_map(|id| self.algo(*id))
+    }
+
+    /// Returns a page of the income whose contract and kind are wanted.
+    pub fn income_in(
+        &self,
+        page: &Page,
+        is_wanted: impl Fn(InstrumentId, IncomeKind) -> bool,
+    ) -> Vec<&Income> {
+        let mut index = self.income_index.borrow_mut();
+        index.search(&self.income, self.evicted_income_count, page, is_wanted)
+    }
+
+    pub(crate) fn clear_income(&mut self) {
+        self.evicted_income_count += self.income.len() as u64;
+        self.income.clear();
     }
 
     /// Appends a row unless its amount is 0. Its id is raised above that of the row before.
     pub(crate) fn add_income(&mut self, row: Income, kept: Kept) {
         if !row.amount.is_zero() {
             let id = self.income.back().map_or(0, |last| last.id.saturating_add(1)).max(row.id);
-            push_bounded(&mut self.income, Income { id, ..row }, kept.income_max());
+            let evicted = push_bounded(&mut self.income, Income { id, ..row }, kept.income_max());
+            self.evicted_income_count += u64::from(evicted.is_some());
         }
     }
 

@@ -54,6 +54,8 @@ impl AlgoOrder {
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Algos {
     pub(crate) by_id: BTreeMap<AlgoId, AlgoOrder>,
+    /// Those that wait for their trigger.
+    pub(crate) open: BTreeSet<AlgoId>,
     ended: VecDeque<AlgoId>,
     /// Those that have left `ended`, and had placed an order.
     executed: VecDeque<AlgoId>,
@@ -87,6 +89,11 @@ impl Algos {
     /// Keeps at least as many as one command can cancel, because its response needs them.
     fn store(&mut self, algo: AlgoOrder, kept: Kept) {
         self.by_id.insert(algo.id, algo);
+        if algo.is_open() {
+            self.open.insert(algo.id);
+        } else {
+            self.open.remove(&algo.id);
+        }
         if algo.has_ended() {
             self.ended.push_back(algo.id);
         }

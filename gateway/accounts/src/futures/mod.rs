@@ -3,5 +3,6 @@
 pub(crate) mod account;
 pub(crate) mod algos;
 pub(crate) mod contracts;
+pub(crate) mod income;
 pub(crate) mod margin;
 pub(crate) mod saved;

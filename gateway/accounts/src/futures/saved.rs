@@ -6,8 +6,9 @@ use protocol::futures::{
 use protocol::saved::Writer;
 use protocol::{AccountId, Amount, AssetId, InstrumentId, OrderId, Stamp, TradeId};
 
-use super::account::{FuturesAccount, Income, IncomeKind, Settings, Wallet};
+use super::account::{FuturesAccount, Settings, Wallet};
 use super::algos::AlgoOrder;
+use super::income::{Income, IncomeKind};
 
 record! { 0x0399, length 48,
     pub struct WalletState {

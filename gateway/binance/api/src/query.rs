@@ -247,8 +247,8 @@ impl Query {
         if let Some(body) = self.response_key.as_ref().and_then(|key| core.responses.get(key)) {
             return self.finish(Ok(body.to_owned()));
         }
-        let outcome =
-            self.run_on_stale_views(core).unwrap_or_else(|| self.run(&core.shared, &core.views));
+        let outcome = self.run_on_stale_views(core).or_else(|| self.run_with_index_slice(core));
+        let Some(outcome) = outcome else { return self.continue_indexing() };
         match outcome {
             Ok(HistoryResponse::Complete(body)) => self.finish_and_cache(core, Ok(body)),
             Ok(HistoryResponse::List(list)) => self.write_list(core, list),
@@ -293,6 +293,13 @@ impl Query {
             core.responses.insert(key, body, core.shared.options.sizes().cached_bytes_max);
         }
         self.finish(result);
+    }
+
+    /// Returns `None` if an index that it needs is not complete yet.
+    fn run_with_index_slice(&self, core: &ViewCore) -> Option<Result<HistoryResponse, ApiError>> {
+        let run = || accounts::with_index_slice(|| self.run_handler(&core.shared, &core.views));
+        // Damage ends the query at once, because no number of slices can index damaged rows.
+        read_checked(run).unwrap_or_else(|damage| Some(Err(damage)))
     }
 
     fn run(&self, shared: &SharedState, views: &Views) -> Result<HistoryResponse, ApiError> {

@@ -296,14 +296,14 @@ pub(crate) fn income(views: &Views, call: &Call<'_>) -> QueryResult {
     }
     let named = params.has("symbol").then(|| read::contract(&views.market, params)).transpose()?;
     let page = read::recent_page(call, None, read::limit(params, 100, LIMIT_MAX)?)?;
-    let income = &read::account(views, call)?.futures.income;
-    let rows = income.iter().filter(|row| {
-        named.is_none_or(|(instrument, _)| instrument.id == row.instrument)
-            && params.get("incomeType").is_none_or(|it| it == income_type(row.kind))
-            && page.holds(0, row.stamp)
-    });
+    let futures = &read::account(views, call)?.futures;
+    let wanted_type = params.get("incomeType");
     // Binance has removed the parameter `page`, so it has no effect here either.
-    let rows = page.cut(rows);
+    let rows = futures.income_in(&page, |instrument, kind| {
+        named.is_none_or(|(named, _)| named.id == instrument)
+            && wanted_type.is_none_or(|wanted| wanted == income_type(kind))
+    });
+    let income = &futures.income;
     let reaches_evicted = income.len() >= views.retention.income_max()
         && income.front().is_some_and(|oldest| page.start <= oldest.stamp)
         && (page.is_from_start || rows.len() < page.limit);

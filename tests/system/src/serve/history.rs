@@ -1,6 +1,7 @@
 //! Tests of unlimited history. A server that keeps almost nothing in memory and has a report must return the
 //! same pages as one that keeps everything. Without a report it must say what it no longer has.
 
+use harness::long_history::{self, Traders};
 use serde_json::{Value, json};
 
 use super::api::{Trader, now_ms, rows};
@@ -230,4 +231,31 @@ fn a_range_of_fills_that_reaches_evicted_ones_fails() {
     assert_eq!(error_code(&mut owner, "/fapi/v1/income", ("incomeType", "TRANSFER")), -1127);
     assert_eq!(rows(&owner.get("/fapi/v1/income", &[("limit", "1")])).len(), 1);
     server.stop();
+}
+
+/// The first query needs several slices for its index, and a restart drops that.
+#[test]
+fn the_scattered_fills_of_an_order_are_found_in_a_long_history() {
+    let symbol = long_history::SYMBOL;
+    let folder = tempfile::tempdir().unwrap();
+    let setting = Setting::quiet(folder.path(), long_history::VENUE);
+    let server = setting.start();
+    let mut traders = Traders::of(&server);
+    let resting = traders.buyer.limit(symbol, "BUY", "10", "50").ok()["orderId"].clone();
+    let mut trades = Vec::new();
+    for _ in 0..3 {
+        trades.push(
+            traders.seller.limit(symbol, "SELL", "1", "50").ok()["fills"][0]["tradeId"].take(),
+        );
+        traders.fill_thousands(15);
+    }
+    let ids = |fills: &Value| Vec::from_iter(rows(fills).iter().map(|fill| fill["id"].clone()));
+    let parameters = [("symbol", symbol), ("orderId", &resting.to_string())];
+    assert_eq!(ids(&traders.buyer.get("/api/v3/myTrades", &parameters)), trades);
+    server.stop();
+
+    let server = setting.start();
+    let mut socket = server.logged_on(&server.key("long-buyer", &["USER_DATA"]));
+    let parameters = json!({ "symbol": symbol, "orderId": resting, "timestamp": now_ms(), "recvWindow": 60_000 });
+    assert_eq!(ids(&socket.ok("myTrades", &parameters)), trades);
 }

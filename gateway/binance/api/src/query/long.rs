@@ -39,7 +39,7 @@ impl Query {
         match state {
             State::Running => socket.reserve_place(),
             State::OnOtherThread => socket.pause_reading(false),
-            State::AwaitsPermit | State::AwaitsPrices => socket.release_place(),
+            State::AwaitsPermit | State::AwaitsPrices | State::Indexing => socket.release_place(),
             State::AwaitsDatabase | State::AwaitsOthers => {
                 socket.release_place();
                 socket.pause_reading(false);
@@ -74,6 +74,12 @@ impl Query {
             let slices = slices.saturating_add(1);
             core.continue_later(Box::new(move |core| query.run_in_slices(core, work, slices)));
         }
+    }
+
+    /// Runs the query again after the events and queries that have come meanwhile.
+    pub(super) fn continue_indexing(mut self) {
+        self.enter(State::Indexing);
+        self.begin_again_later();
     }
 
     /// Ends the query if its client has left, or if a stop waits no longer.

@@ -6,7 +6,7 @@
 /// |---|---|---|---|
 /// | `Running` | reserved | kept | wait, unless an earlier state has let them run |
 /// | `OnOtherThread` | reserved | kept | run |
-/// | `AwaitsPermit`, `AwaitsPrices` | released | none yet | as in `Running` |
+/// | `AwaitsPermit`, `AwaitsPrices`, `Indexing` | released | none yet | as in `Running` |
 /// | `AwaitsDatabase` | released | kept | run |
 /// | `AwaitsOthers` | released | released | run |
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -19,6 +19,8 @@ pub(super) enum State {
     AwaitsPermit,
     /// It waits until generated prices are played.
     AwaitsPrices,
+    /// It has added a slice of rows to an index, and must add more.
+    Indexing,
     /// It waits for the history database, or for a permit to read it.
     AwaitsDatabase,
     /// It waits for a mirror's candles or for the order-by-order books.

@@ -156,8 +156,8 @@ pub(super) fn all_order_lists(views: &Views, call: &Call<'_>) -> HistoryResult {
     if sent.is_some() && has_span && !call.is_socket {
         return Err(ApiError::bad_combination());
     }
-    let lists = account.lists.iter().filter(|it| page.holds(it.id.0, it.updated));
-    let kept = page.cut(lists);
+    let lists = account.lists.iter_from(OrderListId(page.from));
+    let kept = page.cut(lists.filter(|list| page.holds(list.id.0, list.updated)));
     let symbol = |it: &OrderList| {
         let instrument = views.market.instrument(it.instrument);
         instrument.map_or(Symbol::EMPTY, |it| it.definition.symbol)

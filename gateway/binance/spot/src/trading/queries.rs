@@ -69,8 +69,7 @@ fn write_list(views: &Views, json: &mut Json, list: &OrderList) {
 /// `GET /api/v3/openOrderList`
 pub(super) fn open_order_lists(views: &Views, call: &Call<'_>) -> QueryResult {
     let account = views.accounts.account(call.account()?).ok_or_else(ApiError::key)?;
-    let open = account.lists.iter().filter(|it| !it.is_done);
-    Ok(Json::objects(call.unit, open, |json, it| write_list(views, json, it)))
+    Ok(Json::objects(call.unit, account.lists.open(), |json, list| write_list(views, json, list)))
 }
 
 /// `GET /api/v3/myPreventedMatches`
