@@ -9,7 +9,7 @@
 #![allow(unsafe_code)]
 
 use std::fs;
-use std::io;
+use std::io::{self, Write};
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -17,12 +17,15 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use protocol::plain::Plain;
 use store::map::Map;
+use store::{Replacement, Storage};
 
 /// The most bytes in one file.
 pub const FILE_BYTES_MAX: usize = 16 << 20;
 pub(crate) const HEADER_BYTES: usize = 64;
 /// A full block has as many rows as fit into this.
 pub(crate) const BLOCK_BYTES: usize = 8 << 10;
+/// The chunk size for reading: small enough to stay in the CPU cache until it is checksummed.
+const PIECE_BYTES: usize = 192 << 10;
 
 const MAGIC: &[u8; 8] = b"OUTCRYHI";
 const FORMAT: u32 = 1;
@@ -58,7 +61,7 @@ impl FileEntry {
     }
 
     /// Compares a file's header with this entry. The error follows the file's name in a message.
-    pub(crate) fn check_header(&self, header: &[u8], log_id: u128) -> Result<(), &'static str> {
+    fn check_header(&self, header: &[u8], log_id: u128) -> Result<(), &'static str> {
         let expected = self.header(log_id);
         if header == expected {
             Ok(())
@@ -69,26 +72,52 @@ impl FileEntry {
         }
     }
 
+    /// The number of bytes after the header.
+    pub(crate) fn body_length(&self) -> io::Result<usize> {
+        let length = self.length as usize;
+        if !(HEADER_BYTES..=FILE_BYTES_MAX).contains(&length) {
+            return Err(invalid("has an impossible length"));
+        }
+        Ok(length - HEADER_BYTES)
+    }
+
+    /// Checks all bytes of the file. It is not read through a map, where a disk failure would raise a signal.
+    pub(crate) fn check_file(&self, file: &fs::File, log_id: u128) -> io::Result<()> {
+        let mut header = [0; HEADER_BYTES];
+        file.read_exact_at(&mut header, 0)?;
+        self.check_header(&header, log_id).map_err(invalid)?;
+        let read_at = |piece: &mut [u8], at| file.read_exact_at(piece, HEADER_BYTES as u64 + at);
+        self.copy_body(read_at, &mut io::sink())
+    }
+
+    /// Copies the bytes after the header piece by piece, and fails at the end if their checksum is wrong. The offsets of
+    /// `read_at` count from the end of the header.
+    pub(crate) fn copy_body(
+        &self,
+        read_at: impl Fn(&mut [u8], u64) -> io::Result<()>,
+        out: &mut dyn Write,
+    ) -> io::Result<()> {
+        let length = self.body_length()?;
+        let mut piece = vec![0; length.min(PIECE_BYTES)];
+        let mut checksum = 0;
+        for offset in (0..length).step_by(PIECE_BYTES) {
+            piece.truncate(length - offset);
+            read_at(&mut piece, offset as u64)?;
+            checksum = crc32c::crc32c_append(checksum, &piece);
+            out.write_all(&piece)?;
+        }
+        if checksum != self.checksum {
+            return Err(invalid("is damaged"));
+        }
+        Ok(())
+    }
+
     pub fn encode_all(entries: &[FileEntry]) -> Vec<u8> {
         let mut bytes = vec![0; entries.len() * FileEntry::LENGTH];
         for (entry, out) in entries.iter().zip(bytes.as_chunks_mut::<{ FileEntry::LENGTH }>().0) {
             entry.put(out);
         }
         bytes
-    }
-
-    /// Reads files that are each sent as an entry and the bytes after the header. `None` if one is damaged.
-    pub fn split_files(mut bytes: &[u8]) -> Option<Vec<(FileEntry, &[u8])>> {
-        let mut files = Vec::new();
-        while !bytes.is_empty() {
-            let entry = FileEntry::get(bytes.split_off(..FileEntry::LENGTH)?)?;
-            let body = bytes.split_off(..(entry.length as usize).checked_sub(HEADER_BYTES)?)?;
-            if crc32c::crc32c(body) != entry.checksum {
-                return None;
-            }
-            files.push((entry, body));
-        }
-        Some(files)
     }
 
     pub fn decode_all(bytes: &[u8]) -> Vec<FileEntry> {
@@ -99,6 +128,35 @@ impl FileEntry {
             .filter_map(|entry| FileEntry::get(entry))
             .collect()
     }
+}
+
+fn invalid(what: &str) -> io::Error {
+    io::Error::new(io::ErrorKind::InvalidData, what)
+}
+
+/// Says why a file cannot be used. The text follows the file's name.
+pub(crate) fn reason(error: &io::Error) -> String {
+    match error.kind() {
+        io::ErrorKind::NotFound => "is missing".to_owned(),
+        io::ErrorKind::UnexpectedEof => "is cut short".to_owned(),
+        io::ErrorKind::InvalidData => error.to_string(),
+        _ => format!("cannot be read: {error}"),
+    }
+}
+
+/// Writes a file into the folder of the log with this id, durably. It replaces a file of the same number.
+pub(crate) fn write_file(
+    storage: &dyn Storage,
+    folder: &Path,
+    log_id: u128,
+    entry: &FileEntry,
+    write_body: impl FnOnce(&mut dyn Write) -> io::Result<()>,
+) -> io::Result<()> {
+    let path = path_of(folder, entry.number);
+    Replacement::of(&path).through("history.new").write_with(storage, |file| {
+        file.write_all(&entry.header(log_id))?;
+        write_body(file)
+    })
 }
 
 pub(crate) fn path_of(folder: &Path, number: u64) -> PathBuf {

@@ -16,6 +16,7 @@ mod saved_files;
 mod saved_lists;
 #[cfg(test)]
 mod tests;
+mod transfer;
 mod writer;
 
 pub use blocks::Blocks;
@@ -24,4 +25,5 @@ pub use file::{FILE_BYTES_MAX, FileEntry};
 pub use row_list::{Row, RowList};
 pub use saved_files::{SavedFiles, remove_unlisted};
 pub use saved_lists::{FrozenLists, SavedLists, save_lists};
+pub use transfer::{OutgoingFile, ReceivedFile};
 pub use writer::{HistoryWriter, UnsyncedFiles};

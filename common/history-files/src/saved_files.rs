@@ -2,19 +2,16 @@
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
-use std::io::{self, Read};
+use std::io;
 use std::path::Path;
 use std::sync::Arc;
 
-use store::{Replacement, Storage};
+use store::Storage;
 
 use crate::file::{
-    FILE_BYTES_MAX, FileEntry, FileState, HEADER_BYTES, HistoryFile, OF_ANOTHER_LOG, numbers_in,
-    path_of,
+    FileEntry, FileState, HEADER_BYTES, HistoryFile, OF_ANOTHER_LOG, numbers_in, path_of, reason,
+    write_file,
 };
-
-/// The chunk size for reading: small enough to stay in the CPU cache until it is checksummed.
-const PIECE_BYTES: usize = 192 << 10;
 
 /// The files of a snapshot. They stay readable if a running node removes them.
 #[derive(Default)]
@@ -30,16 +27,13 @@ impl SavedFiles {
         let mut saved = SavedFiles::default();
         for entry in entries {
             let path = path_of(folder, entry.number);
-            let Err(error) =
-                check_file(&path, log_id, entry).and_then(|()| saved.add(&path, entry, false))
-            else {
+            let checked = File::open(&path).and_then(|file| entry.check_file(&file, log_id));
+            let Err(error) = checked.and_then(|()| saved.add(&path, entry, false)) else {
                 continue;
             };
             let reason = reason(&error);
             saved.problems.push(format!("{} {reason}", path.display()));
-            if reason != OF_ANOTHER_LOG
-                && (HEADER_BYTES..=FILE_BYTES_MAX).contains(&(entry.length as usize))
-            {
+            if reason != OF_ANOTHER_LOG && entry.body_length().is_ok() {
                 // If it can be opened at all, the checksums of its blocks show which of them are intact.
                 let _ = saved.add(&path, entry, true);
             }
@@ -81,48 +75,9 @@ impl SavedFiles {
         contents: impl IntoIterator<Item = (FileEntry, &'a [u8])>,
     ) -> io::Result<()> {
         for (entry, body) in contents {
-            let path = path_of(folder, entry.number);
-            Replacement::of(&path).through("history.new").write_with(storage, |file| {
-                file.write_all(&entry.header(log_id))?;
-                file.write_all(body)
-            })?;
+            write_file(storage, folder, log_id, &entry, |file| file.write_all(body))?;
         }
         Ok(())
-    }
-}
-
-/// Reads the file instead of its map, because a disk failure in a map raises a signal instead of an error.
-fn check_file(path: &Path, log_id: u128, entry: &FileEntry) -> io::Result<()> {
-    let invalid = |what: &str| io::Error::new(io::ErrorKind::InvalidData, what);
-    if !(HEADER_BYTES..=FILE_BYTES_MAX).contains(&(entry.length as usize)) {
-        return Err(invalid("has an impossible length"));
-    }
-    let mut handle = File::open(path)?;
-    let mut header = [0; HEADER_BYTES];
-    handle.read_exact(&mut header)?;
-    entry.check_header(&header, log_id).map_err(invalid)?;
-    let mut left = entry.length as usize - HEADER_BYTES;
-    let mut piece = vec![0; left.min(PIECE_BYTES)];
-    let mut checksum = 0;
-    while left > 0 {
-        piece.truncate(left);
-        handle.read_exact(&mut piece)?;
-        checksum = crc32c::crc32c_append(checksum, &piece);
-        left -= piece.len();
-    }
-    if checksum != entry.checksum {
-        return Err(invalid("is damaged"));
-    }
-    Ok(())
-}
-
-/// The text follows the file's name.
-fn reason(error: &io::Error) -> String {
-    match error.kind() {
-        io::ErrorKind::NotFound => "is missing".to_owned(),
-        io::ErrorKind::UnexpectedEof => "is cut short".to_owned(),
-        io::ErrorKind::InvalidData => error.to_string(),
-        _ => format!("cannot be read: {error}"),
     }
 }
 

@@ -99,7 +99,7 @@ pub use lock::Lock;
 pub use options::{Backing, Caching, LogOptions, Spares};
 pub use reader::{Cursor, ReadFrom, Reader};
 pub use recovery::{Recovery, retire};
-pub use replace::Replacement;
+pub use replace::{Replacement, UnfinishedFile};
 pub use reporters::{Reporter, ReporterPosition};
 pub use ring::{Class, Consumer, Full, Producer};
 pub use runtime::{CursorKind, Cursors, CursorsReader, ReaderSlot, ReaderSlots, Runtime};

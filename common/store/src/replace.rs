@@ -49,6 +49,17 @@ impl<'a> Replacement<'a> {
         replaced.map(drop).map_err(Error::into_io)
     }
 
+    /// Creates the temporary file, for content that arrives over a long time.
+    pub fn begin<'s>(&self, storage: &'s dyn Storage) -> io::Result<UnfinishedFile<'s>> {
+        self.create(storage, 0).map_err(Error::into_io)
+    }
+
+    /// Removes the temporary file that a crash may have left.
+    pub fn remove_unfinished(&self, storage: &dyn Storage) {
+        // Usually there is none.
+        let _ = storage.unlink(&self.temporary);
+    }
+
     /// Lets `fill` write a new file of `length` zeros, syncs it, renames it, and syncs its folder.
     pub(crate) fn replace(
         &self,
@@ -56,29 +67,83 @@ impl<'a> Replacement<'a> {
         length: u64,
         fill: impl FnOnce(&dyn StorageFile) -> io::Result<()>,
     ) -> Result<Arc<dyn StorageFile>, Error> {
-        let new = &self.temporary;
-        // A crash may have left it behind, with another mode.
-        let _ = storage.unlink(new);
+        let new = self.create(storage, length)?;
+        fill(new.file()).map_err(Error::io("write", &self.temporary))?;
+        new.rename_durably()
+    }
+
+    fn create<'s>(
+        &self,
+        storage: &'s dyn Storage,
+        length: u64,
+    ) -> Result<UnfinishedFile<'s>, Error> {
+        // It may have another mode.
+        self.remove_unfinished(storage);
         let created = if self.is_public {
-            storage.create_public(new, length)
+            storage.create_public(&self.temporary, length)
         } else {
-            storage.create(new, length)
+            storage.create(&self.temporary, length)
         };
-        let file = created.map_err(Error::io("create", new))?;
-        let finish = || {
-            fill(file.as_ref()).map_err(Error::io("write", new))?;
-            file.sync_data().map_err(Error::sync(new))?;
-            storage.rename(new, self.path).map_err(Error::io("rename", new))
-        };
-        if let Err(error) = finish() {
-            // It only takes space. The first error is the one that matters.
-            let _ = storage.unlink(new);
-            return Err(error);
-        }
+        Ok(UnfinishedFile {
+            storage,
+            file: created.map_err(Error::io("create", &self.temporary))?,
+            temporary: self.temporary.clone(),
+            path: self.path.to_owned(),
+            appended: 0,
+            is_renamed: false,
+        })
+    }
+}
+
+/// The temporary file of a [`Replacement`]. It is removed if it is dropped before it is finished.
+pub struct UnfinishedFile<'a> {
+    storage: &'a dyn Storage,
+    file: Arc<dyn StorageFile>,
+    temporary: PathBuf,
+    path: PathBuf,
+    appended: u64,
+    is_renamed: bool,
+}
+
+impl UnfinishedFile<'_> {
+    pub fn append(&mut self, bytes: &[u8]) -> io::Result<()> {
+        Appender { file: self.file(), offset: self.appended }.write_all(bytes)?;
+        self.appended += bytes.len() as u64;
+        Ok(())
+    }
+
+    /// The number of bytes that were appended.
+    pub fn length(&self) -> u64 {
+        self.appended
+    }
+
+    pub fn file(&self) -> &dyn StorageFile {
+        self.file.as_ref()
+    }
+
+    /// Syncs the file, gives it its name, and syncs its folder.
+    pub fn finish(self) -> io::Result<()> {
+        self.rename_durably().map(drop).map_err(Error::into_io)
+    }
+
+    fn rename_durably(mut self) -> Result<Arc<dyn StorageFile>, Error> {
+        let new = &self.temporary;
+        self.file.sync_data().map_err(Error::sync(new))?;
+        self.storage.rename(new, &self.path).map_err(Error::io("rename", new))?;
+        self.is_renamed = true;
         let parent = self.path.parent().filter(|parent| *parent != Path::new(""));
         let directory = parent.unwrap_or(Path::new("."));
-        storage.sync_directory(directory).map_err(Error::sync(directory))?;
-        Ok(file)
+        self.storage.sync_directory(directory).map_err(Error::sync(directory))?;
+        Ok(Arc::clone(&self.file))
+    }
+}
+
+impl Drop for UnfinishedFile<'_> {
+    fn drop(&mut self) {
+        if !self.is_renamed {
+            // It only takes space. The error that has ended the write is the one that matters.
+            let _ = self.storage.unlink(&self.temporary);
+        }
     }
 }
 

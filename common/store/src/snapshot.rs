@@ -12,7 +12,7 @@ use crate::error::Error;
 use crate::map::Map;
 use crate::replace::{Appender, Replacement};
 use crate::segment::{Identity, Tail};
-use crate::storage::{Storage, StorageFile, open_at_least};
+use crate::storage::{Storage, StorageFile};
 
 /// Bytes before the payload.
 pub const SNAPSHOT_HEADER_LENGTH: usize = 512;
@@ -75,6 +75,7 @@ impl SnapshotFacts {
 #[derive(Clone, Debug)]
 pub struct Payload {
     map: Map,
+    offset: usize,
     length: usize,
 }
 
@@ -82,8 +83,8 @@ impl Deref for Payload {
     type Target = [u8];
 
     fn deref(&self) -> &[u8] {
-        // SAFETY: `Snapshots::read` has checked the length. A snapshot is replaced by a rename, never in place.
-        unsafe { self.map.bytes(SNAPSHOT_HEADER_LENGTH, self.length) }.unwrap_or_default()
+        // SAFETY: `read_payload` has checked the length. A snapshot is replaced by a rename, never in place.
+        unsafe { self.map.bytes(self.offset, self.length) }.unwrap_or_default()
     }
 }
 
@@ -159,25 +160,11 @@ impl Snapshots {
     /// Reads one snapshot and checks all of it.
     pub fn read(&self, sequence: u64) -> Result<(SnapshotFacts, Payload), Error> {
         let path = self.path(sequence);
-        let (file, length) =
-            open_at_least(self.storage.as_ref(), &path, false, SNAPSHOT_HEADER_LENGTH)?;
-        let header_length = SNAPSHOT_HEADER_LENGTH as u64;
-        let mut header = [0; SNAPSHOT_HEADER_LENGTH];
-        file.read_at(&mut header, 0).map_err(Error::io("read", &path))?;
-        let (facts, payload_length, payload_sum) = decode(&header, &path)?;
+        let file = self.storage.open(&path, false).map_err(Error::io("open", &path))?;
+        let (facts, length, checksum) = read_header(file.as_ref(), 0, &path)?;
         self.check(&facts, sequence, &path)?;
-        let expected = header_length.saturating_add(payload_length);
-        if length < expected {
-            return Err(Error::Truncated { file: path, length, expected });
-        }
-        let size = usize::try_from(payload_length).map_err(|_| Error::Options {
-            what: "a snapshot is larger than this machine's memory",
-        })?;
-        if payload_checksum(file.as_ref(), size).map_err(Error::io("read", &path))? != payload_sum {
-            return Err(Error::corrupt(&path, header_length, WRONG_PAYLOAD_CHECKSUM));
-        }
-        let map = file.map().map_err(Error::io("map", &path))?;
-        Ok((facts, Payload { map, length: size }))
+        let offset = SNAPSHOT_HEADER_LENGTH as u64;
+        Ok((facts, read_payload(file.as_ref(), offset, length, checksum, &path)?))
     }
 
     /// Returns the newest intact snapshot at or below `sequence` that `wanted` accepts, and the damaged ones
@@ -236,23 +223,75 @@ impl Snapshots {
     }
 }
 
+/// Reads and checks a snapshot that begins at this offset of a longer file. `path` is only used in errors.
+pub fn read_within(
+    file: &dyn StorageFile,
+    offset: u64,
+    path: &Path,
+) -> Result<(SnapshotFacts, Payload), Error> {
+    let (facts, length, checksum) = read_header(file, offset, path)?;
+    let offset = offset + SNAPSHOT_HEADER_LENGTH as u64;
+    Ok((facts, read_payload(file, offset, length, checksum, path)?))
+}
+
+/// As [`decode`].
+fn read_header(
+    file: &dyn StorageFile,
+    offset: u64,
+    path: &Path,
+) -> Result<(SnapshotFacts, u64, u32), Error> {
+    check_length(file, offset.saturating_add(SNAPSHOT_HEADER_LENGTH as u64), path)?;
+    let mut header = [0; SNAPSHOT_HEADER_LENGTH];
+    file.read_at(&mut header, offset).map_err(Error::io("read", path))?;
+    decode(&header, path)
+}
+
+fn read_payload(
+    file: &dyn StorageFile,
+    offset: u64,
+    length: u64,
+    checksum: u32,
+    path: &Path,
+) -> Result<Payload, Error> {
+    let end = offset.saturating_add(length);
+    check_length(file, end, path)?;
+    if usize::try_from(end).is_err() {
+        return Err(Error::Options { what: "a snapshot is larger than this machine's memory" });
+    }
+    let length = length as usize;
+    if payload_checksum(file, offset, length).map_err(Error::io("read", path))? != checksum {
+        return Err(Error::corrupt(path, offset, WRONG_PAYLOAD_CHECKSUM));
+    }
+    let map = file.map().map_err(Error::io("map", path))?;
+    Ok(Payload { map, offset: offset as usize, length })
+}
+
+fn check_length(file: &dyn StorageFile, expected: u64, path: &Path) -> Result<(), Error> {
+    let length = file.length().map_err(Error::io("look at", path))?;
+    if length < expected {
+        return Err(Error::Truncated { file: path.to_owned(), length, expected });
+    }
+    Ok(())
+}
+
 /// Reads the file instead of its map, because a disk failure in a map raises a signal instead of an error.
-fn payload_checksum(file: &dyn StorageFile, length: usize) -> io::Result<u32> {
-    let (mut piece, mut sum) = (vec![0; length.min(PIECE_BYTES)], 0);
+fn payload_checksum(file: &dyn StorageFile, offset: u64, length: usize) -> io::Result<u32> {
+    let mut piece = vec![0; length.min(PIECE_BYTES)];
+    let mut sum = 0;
     for at in (0..length).step_by(PIECE_BYTES) {
         piece.truncate(length - at);
-        file.read_at(&mut piece, (SNAPSHOT_HEADER_LENGTH + at) as u64)?;
+        file.read_at(&mut piece, offset + at as u64)?;
         sum = crc32c::crc32c_append(sum, &piece);
     }
     Ok(sum)
 }
 
-/// Encodes a snapshot in its file format, to send it to another node.
-pub fn to_bytes(facts: &SnapshotFacts, payload: &[u8]) -> Vec<u8> {
-    [&encode(facts, &[payload])[..], payload].concat()
+/// The bytes that precede this payload in its file.
+pub fn header(facts: &SnapshotFacts, payload: &[u8]) -> [u8; SNAPSHOT_HEADER_LENGTH] {
+    encode(facts, &[payload])
 }
 
-/// Decodes the output of [`to_bytes`]. `path` is only used in errors.
+/// Decodes the bytes of a snapshot file. `path` is only used in errors.
 pub fn from_bytes<'a>(bytes: &'a [u8], path: &Path) -> Result<(SnapshotFacts, &'a [u8]), Error> {
     let cut = |expected| {
         let (file, length) = (path.to_owned(), bytes.len() as u64);

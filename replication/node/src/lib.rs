@@ -31,7 +31,7 @@ pub use bus::{DataDir, Fingerprint, LogMatch, NodeFile, runtime_folder};
 pub use cluster::config::ClusterConfig;
 pub use cluster::health::{Health, NodeStatus};
 pub use cluster::links::Links;
-pub use cluster::snapshot_transfer::LogGap;
+pub use cluster::snapshot_receiver::LogGap;
 pub use cluster::view::ClusterView;
 pub use copy::{CopyRange, copy};
 pub use gitignore::{ignore_in_git, is_empty_folder};

@@ -7,7 +7,7 @@ use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
-use bus::NodeFile;
+use bus::{DataDir, NodeFile};
 use replication::transport::TransportWaker;
 use replication::{
     ELECTION_TIMEOUT_MIN_NS, Encryption, LinkEvent, LinkKey, LinkRejection, NodeId, Replication,
@@ -20,8 +20,10 @@ use super::config::ClusterConfig;
 use super::encryption;
 use super::health::{IndexRange, NodeStatus};
 use super::health_exchange::HealthExchange;
-use super::received_snapshot::{self, is_disk_full};
-use super::snapshot_transfer::{LogGap, SnapshotReceiver, SnapshotSender};
+use super::incoming_snapshot::{IncomingSnapshot, is_disk_full};
+use super::outgoing_snapshot::SnapshotSource;
+use super::snapshot_receiver::{LogGap, SnapshotReceiver};
+use super::snapshot_sender::SnapshotSender;
 use super::status::ClusterStatus;
 use super::status_exchange::{RECOVER, StatusExchange};
 use super::view::ClusterView;
@@ -124,65 +126,102 @@ impl Links {
         on_disk_full: impl Fn(bool),
     ) -> Result<()> {
         self.resolve_encryption(&options.data)?;
-        let mut receiver = SnapshotReceiver::new(gap.leader, gap.first_index);
+        let storage = options.storage.as_ref();
+        let data_dir = DataDir::of(&options.data, &NodeFile::read(storage, &options.data)?);
+        let mut receiver = SnapshotReceiver::new(gap, storage, &options.data, &data_dir);
+        loop {
+            let error = match self.save_usable_snapshot(&mut receiver, gap, &mut may_wait) {
+                Err(error) if is_disk_full(&error) => error,
+                result => return result,
+            };
+            warn!("{error:#}; this node waits until you free some space");
+            on_disk_full(true);
+            receiver.begin_again();
+            self.wait_for_space(&receiver, &mut may_wait)?;
+            on_disk_full(false);
+        }
+    }
+
+    fn save_usable_snapshot(
+        &mut self,
+        receiver: &mut SnapshotReceiver<'_>,
+        gap: LogGap,
+        may_wait: &mut dyn FnMut() -> Result<()>,
+    ) -> Result<()> {
         let mut damaged_nodes = BTreeSet::new();
         loop {
-            may_wait()?;
-            if let Some((from, request)) = receiver.next_request(&self.early) {
-                self.transport.send(from, &request);
-            }
-            self.listen(POLL_INTERVAL, |node, message| receiver.handle_message(node, message))?;
-            let Some(state) = receiver.state() else { continue };
+            let snapshot = self.download(receiver, may_wait)?;
+            let contents = snapshot.check(|| {
+                may_wait()?;
+                self.poll_idle(Duration::ZERO)
+            })?;
             // Such a snapshot is taken only when its node's turn comes again, so no other had a better one.
-            if received_snapshot::lacks_history_files(state)
-                && damaged_nodes.insert(receiver.sender())
-            {
+            if contents.lacks_history_files && damaged_nodes.insert(receiver.sender()) {
                 warn!(
                     "the history of node {} is damaged, so the other nodes are asked",
                     receiver.sender().0
                 );
-                receiver.discard();
-                continue;
+            } else if contents.index + 1 >= gap.first_index {
+                return snapshot.save();
             }
-            let (storage, data) = (options.storage.as_ref(), &options.data);
-            let mut saved = received_snapshot::save(storage, data, state, gap.first_index);
-            if let Some(error) = saved.as_ref().err().filter(|error| is_disk_full(error)) {
-                warn!("{error:#}; this node waits until you free some space");
-                on_disk_full(true);
+            receiver.try_another_node(Instant::now());
+        }
+    }
+
+    fn download<'a>(
+        &mut self,
+        receiver: &mut SnapshotReceiver<'a>,
+        may_wait: &mut dyn FnMut() -> Result<()>,
+    ) -> Result<IncomingSnapshot<'a>> {
+        loop {
+            may_wait()?;
+            if let Some((from, request)) = receiver.next_request(&self.early, Instant::now()) {
+                self.transport.send(from, &request);
             }
-            while saved.as_ref().is_err_and(is_disk_full) {
-                let retry_at = Instant::now() + FULL_DISK_RETRY_INTERVAL;
-                while Instant::now() < retry_at {
-                    may_wait()?;
-                    self.poll_idle(POLL_INTERVAL)?;
+            // An error within `listen` would leave the links' events half handled.
+            let mut handled = Ok(());
+            self.listen(POLL_INTERVAL, |node, message| {
+                if handled.is_ok() {
+                    handled = receiver.handle_message(node, message);
                 }
-                saved = received_snapshot::save(storage, data, state, gap.first_index);
+            })?;
+            handled?;
+            if let Some(snapshot) = receiver.take_complete() {
+                return Ok(snapshot);
             }
-            on_disk_full(false);
-            if saved? {
+        }
+    }
+
+    fn wait_for_space(
+        &mut self,
+        receiver: &SnapshotReceiver<'_>,
+        may_wait: &mut dyn FnMut() -> Result<()>,
+    ) -> Result<()> {
+        loop {
+            let retry_at = Instant::now() + FULL_DISK_RETRY_INTERVAL;
+            while Instant::now() < retry_at {
+                may_wait()?;
+                self.poll_idle(POLL_INTERVAL)?;
+            }
+            if receiver.check_space().is_ok() {
                 return Ok(());
             }
-            receiver.discard();
         }
     }
 
     /// Polls the links before the log is open, and drops their messages.
     fn poll_idle(&mut self, time: Duration) -> Result<()> {
-        self.listen(time, |_, _| Ok(()))
+        self.listen(time, |_, _| {})
     }
 
-    fn listen(
-        &mut self,
-        time: Duration,
-        mut take: impl FnMut(NodeId, &[u8]) -> Result<()>,
-    ) -> Result<()> {
+    fn listen(&mut self, time: Duration, mut take: impl FnMut(NodeId, &[u8])) -> Result<()> {
         self.transport.wait(time)?;
         let early = &mut self.early;
         self.transport.receive(|node, event| {
             match event {
                 LinkEvent::Linked => drop(early.insert(node)),
                 LinkEvent::Ended => drop(early.remove(&node)),
-                LinkEvent::Message(message) => take(node, message)?,
+                LinkEvent::Message(message) => take(node, message),
             }
             anyhow::Ok(())
         })?;
@@ -274,7 +313,8 @@ impl Links {
         if let Some(message) = self.health_exchange.as_mut().and_then(|it| it.message(span)) {
             self.others.iter().for_each(|node| self.transport.send(*node, &message));
         }
-        if let Some((to, message)) = self.snapshot_sender.as_mut().and_then(SnapshotSender::message)
+        while let Some((to, message)) =
+            self.snapshot_sender.as_mut().and_then(SnapshotSender::message)
         {
             self.transport.send(to, &message);
         }
@@ -286,11 +326,11 @@ impl Links {
     pub(crate) fn report_to(
         &mut self,
         cluster_status: &Arc<ClusterStatus>,
-        snapshot_sender: SnapshotSender,
+        snapshots: SnapshotSource,
     ) {
         self.health_exchange = Some(HealthExchange::new(cluster_status.clone()));
-        (self.cluster_status, self.snapshot_sender) =
-            (cluster_status.clone(), Some(snapshot_sender));
+        self.cluster_status = cluster_status.clone();
+        self.snapshot_sender = Some(SnapshotSender::new(snapshots, self.waker()));
     }
 
     /// The wall clock by the majority of the nodes. `own`: this machine's; `log`: the last frame's stamp.

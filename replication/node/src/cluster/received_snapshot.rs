@@ -7,174 +7,103 @@
 //! With history, these bytes follow "OUTCRYFH", a length (u64), and the file of `DIR/views` that belongs to the
 //! snapshot. The history files that it names come last, each as its entry and its bytes after the header.
 //!
-//! The file is written atomically, and is removed once the node has started from it. An interrupted start
-//! begins again with it.
+//! The file gets its name when it is complete and checked, and is removed once the node has started from it. An
+//! interrupted start begins again with it.
 
-use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use anyhow::{Context, Result, ensure};
-use bus::{DataDir, SavedViews, ViewParts};
+use bus::ViewParts;
 use engine::Engine;
-use history_files::{FileEntry, SavedFiles};
+use history_files::ReceivedFile;
 use protocol::{COMMAND_SCHEMA, EVENT_SCHEMA};
 use store::facts_file::{self, FACTS_LENGTH};
 use store::segment::{self, LogKind};
+use store::snapshot::{Payload, SNAPSHOT_HEADER_LENGTH};
 use store::writer::{Backing, LogOptions, Spares};
 use store::{
     ClusterFacts, Durable, DurableFacts, HardStateFacts, HardStateFile, Replacement, SnapshotFacts,
-    Snapshots, Storage, Writer, snapshot,
+    Storage, StorageFile, Writer, snapshot,
 };
-
-use tracing::warn;
+use tracing::info;
 
 use crate::options::NodeOptions;
 use crate::shared::Shared;
 
-const NAME: &str = "fetched";
+pub(super) const NAME: &str = "fetched";
+pub(super) const WITH_HISTORY: &[u8; 8] = b"OUTCRYFH";
+/// The magic number and the length before the views.
+const HISTORY_PREFIX_BYTES: usize = 16;
+/// An installation logs its progress after this many history files, which are about a gigabyte.
+const FILES_PER_REPORT: usize = 64;
 
-const WITH_HISTORY: &[u8; 8] = b"OUTCRYFH";
-
-/// The bytes to send to another node: the newest valid snapshot, and the cluster's membership. Empty if
-/// there is no snapshot.
-pub(crate) fn export(storage: &Arc<dyn Storage>, data_dir: &DataDir) -> Result<Vec<u8>> {
-    Ok(export_snapshot(storage, data_dir, u64::MAX, |_| true)?.unwrap_or_default())
-}
-
-/// As [`export`], with the history of orders, trades and candles. `None` if no snapshot that reaches
-/// `first_index` has its history yet.
-pub(crate) fn export_with_history(
-    storage: &Arc<dyn Storage>,
-    data_dir: &DataDir,
-    first_index: u64,
-) -> Result<Option<Vec<u8>>> {
-    let identity = Durable::peek(storage.as_ref(), &data_dir.durable)?.identity;
-    let views = Snapshots::open(Arc::clone(storage), &data_dir.views, identity)?;
-    let newest = views.newest_good(u64::MAX, |facts| facts.index + 1 >= first_index)?;
-    let Some((facts, history)) = newest.good else { return Ok(None) };
-    let is_same =
-        |it: &SnapshotFacts| (it.sequence, it.events_hash) == (facts.sequence, facts.events_hash);
-    Ok(export_snapshot(storage, data_dir, facts.sequence, is_same)?.map(|rest| {
-        let files = SavedViews::new(&data_dir.views, (facts, history.clone())).open_files();
-        files.problems.iter().for_each(|problem| warn!("not sent: {problem}"));
-        let history = snapshot::to_bytes(&facts, &history);
-        let length = (history.len() as u64).to_le_bytes();
-        let entries =
-            Vec::from_iter(files.contents().map(|(entry, _)| FileEntry::encode_all(&[entry])));
-        let mut parts = vec![&WITH_HISTORY[..], &length, &history, &rest];
-        for (entry, (_, body)) in entries.iter().zip(files.contents()) {
-            parts.extend([entry, body]);
-        }
-        parts.concat()
-    }))
-}
-
-fn export_snapshot(
-    storage: &Arc<dyn Storage>,
-    data_dir: &DataDir,
-    last: u64,
-    wanted: impl Fn(&SnapshotFacts) -> bool,
-) -> Result<Option<Vec<u8>>> {
-    let durable = Durable::peek(storage.as_ref(), &data_dir.durable)?;
-    let hard_state = match durable.cluster {
-        Some(_) => HardStateFile::peek(storage.as_ref(), &data_dir.durable)?,
-        None => HardStateFacts { identity: durable.identity, ..HardStateFacts::default() },
-    };
-    let snapshots = Snapshots::open(Arc::clone(storage), &data_dir.snapshots, hard_state.identity)?;
-    Ok(snapshots.newest_good(last, wanted)?.good.map(|(facts, state)| {
-        let slots = [facts_file::to_bytes(&hard_state), facts_file::to_bytes(&durable)].concat();
-        [slots, snapshot::to_bytes(&facts, &state)].concat()
-    }))
-}
-
-/// Splits the history off, if there is one.
-fn split_history(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
-    let (length, rest) = bytes.strip_prefix(WITH_HISTORY)?.split_first_chunk()?;
-    rest.split_at_checked(usize::try_from(u64::from_le_bytes(*length)).ok()?)
-}
-
-/// The parsed content of the file.
-struct ReceivedSnapshot<'a> {
+/// The parsed content of the file. Its snapshots are mapped, and the bodies of its history files are not read yet.
+pub(super) struct ReceivedSnapshot<'a> {
     hard_state: HardStateFacts,
     members: ClusterFacts,
-    facts: SnapshotFacts,
-    state: &'a [u8],
-    history: Option<(SnapshotFacts, &'a [u8])>,
-    history_files: Vec<(FileEntry, &'a [u8])>,
+    pub(super) facts: SnapshotFacts,
+    state: Payload,
+    views: Option<(SnapshotFacts, Payload)>,
+    pub(super) history_files: Vec<ReceivedFile<'a>>,
 }
 
 impl<'a> ReceivedSnapshot<'a> {
     /// `path` names the file in error messages.
-    fn read(bytes: &'a [u8], path: &Path) -> Result<ReceivedSnapshot<'a>> {
-        let (history, bytes) = match split_history(bytes) {
-            Some((history, rest)) => (Some(snapshot::from_bytes(history, path)?), rest),
-            None => (None, bytes),
+    pub(super) fn read(file: &'a dyn StorageFile, path: &Path) -> Result<ReceivedSnapshot<'a>> {
+        let damaged = |offset: u64| {
+            format!("{} at offset {offset}: it is damaged, or of a newer version", path.display())
         };
-        let slots = bytes.split_first_chunk::<FACTS_LENGTH>().and_then(|(hard_state, rest)| {
-            let (durable, rest) = rest.split_first_chunk::<FACTS_LENGTH>()?;
-            Some((
-                facts_file::from_bytes(hard_state)?,
-                facts_file::from_bytes::<DurableFacts>(durable)?,
-                rest,
-            ))
-        });
-        let (hard_state, durable, rest) = slots.with_context(|| {
-            format!("{} at offset 0: it is damaged, or of a newer version", path.display())
-        })?;
-        let (facts, state) = snapshot::from_bytes(rest, path)?;
-        let files = rest.get(snapshot::SNAPSHOT_HEADER_LENGTH + state.len()..).unwrap_or_default();
-        let history_files = FileEntry::split_files(files)
-            .with_context(|| format!("{}: a history file in it is damaged", path.display()))?;
+        let mut prefix = [0; HISTORY_PREFIX_BYTES];
+        file.read_at(&mut prefix, 0).with_context(|| damaged(0))?;
+        let mut offset = 0;
+        let mut views = None;
+        if prefix.starts_with(WITH_HISTORY) {
+            offset = HISTORY_PREFIX_BYTES as u64;
+            views = Some(read_snapshot(file, &mut offset, path)?);
+        }
+        let (hard_state, durable) = read_slots(file, offset).with_context(|| damaged(offset))?;
+        offset += 2 * FACTS_LENGTH as u64;
+        let (facts, state) = read_snapshot(file, &mut offset, path)?;
         ensure!(
             Engine::reads_state(facts.schema) && facts.rules_version <= engine::RULES_VERSION,
             "the other nodes run a newer version: start this one with theirs"
         );
-        Ok(ReceivedSnapshot {
-            hard_state,
-            members: durable.cluster.unwrap_or_default(),
-            facts,
-            state,
-            history,
-            history_files,
-        })
+        let length = file.length()?;
+        let mut history_files = Vec::new();
+        while offset < length {
+            let history_file = ReceivedFile::at(file, offset).with_context(|| damaged(offset))?;
+            ensure!(history_file.end <= length, damaged(offset));
+            offset = history_file.end;
+            history_files.push(history_file);
+        }
+        let members = durable.cluster.unwrap_or_default();
+        Ok(ReceivedSnapshot { hard_state, members, facts, state, views, history_files })
+    }
+
+    /// Whether the sender has left out history files, because they are damaged there.
+    pub(super) fn lacks_history_files(&self) -> bool {
+        let Some((facts, views)) = &self.views else { return false };
+        ViewParts::of(facts.schema, views).history_files().len() > self.history_files.len()
     }
 }
 
-/// The position from which the command log continues an exported snapshot.
-pub(crate) fn commands_position(bytes: &[u8]) -> Result<u64> {
-    Ok(ReceivedSnapshot::read(bytes, Path::new(NAME))?.facts.commands_position)
+/// Reads the snapshot at `offset`, and moves that to its end.
+fn read_snapshot(
+    file: &dyn StorageFile,
+    offset: &mut u64,
+    path: &Path,
+) -> Result<(SnapshotFacts, Payload)> {
+    let (facts, payload) = snapshot::read_within(file, *offset, path)?;
+    *offset += (SNAPSHOT_HEADER_LENGTH + payload.len()) as u64;
+    Ok((facts, payload))
 }
 
-/// Whether the sender has left out history files, because they are damaged there.
-pub(crate) fn lacks_history_files(bytes: &[u8]) -> bool {
-    let Ok(received) = ReceivedSnapshot::read(bytes, Path::new(NAME)) else { return false };
-    let Some((facts, views)) = received.history else { return false };
-    ViewParts::of(facts.schema, views).history_files().len() > received.history_files.len()
-}
-
-/// Saves a received snapshot for the next start. Fails if it is damaged. Returns false if it is too old for
-/// a log that begins at `first_index`.
-pub(crate) fn save(
-    storage: &dyn Storage,
-    data: &Path,
-    bytes: &[u8],
-    first_index: u64,
-) -> Result<bool> {
-    let path = data.join(NAME);
-    if ReceivedSnapshot::read(bytes, &path)?.facts.index + 1 < first_index {
-        return Ok(false);
-    }
-    storage.create_directory(data)?;
-    let written = Replacement::of(&path).write(storage, bytes);
-    written.with_context(|| format!("cannot write {}", path.display()))?;
-    Ok(true)
-}
-
-/// Whether [`save`] has failed for lack of space.
-pub(crate) fn is_disk_full(error: &anyhow::Error) -> bool {
-    let kind = error.downcast_ref().map(io::Error::kind);
-    matches!(kind, Some(io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded))
+fn read_slots(file: &dyn StorageFile, offset: u64) -> Option<(HardStateFacts, DurableFacts)> {
+    let mut slots = [[0; FACTS_LENGTH]; 2];
+    file.read_at(slots.as_flattened_mut(), offset).ok()?;
+    let [hard_state, durable] = &slots;
+    Some((facts_file::from_bytes(hard_state)?, facts_file::from_bytes(durable)?))
 }
 
 fn path_in(storage: &dyn Storage, data: &Path) -> Result<Option<PathBuf>> {
@@ -182,16 +111,22 @@ fn path_in(storage: &dyn Storage, data: &Path) -> Result<Option<PathBuf>> {
     Ok(is_there.then(|| data.join(NAME)))
 }
 
+/// Removes what has arrived of a transfer that will not go on.
+pub(crate) fn remove_unfinished(storage: &dyn Storage, data: &Path) {
+    Replacement::of(&data.join(NAME)).remove_unfinished(storage);
+}
+
 /// If there is a received snapshot, resets the folder so that its logs begin after it. This is idempotent,
 /// and is repeated at each start until [`remove`] is called.
 pub(crate) fn install(shared: &Shared, options: &NodeOptions) -> Result<()> {
     let (storage, data_dir) = (&shared.storage, &shared.data_dir);
+    if !options.is_simulated {
+        remove_unfinished(storage.as_ref(), &options.data);
+    }
     let Some(path) = path_in(storage.as_ref(), &options.data)? else { return Ok(()) };
     let file = storage.open(&path, false)?;
-    let mut bytes = vec![0; usize::try_from(file.length()?)?];
-    file.read_at(&mut bytes, 0)?;
-    let ReceivedSnapshot { hard_state, members, facts, state, history, history_files } =
-        ReceivedSnapshot::read(&bytes, &path)?;
+    let ReceivedSnapshot { hard_state, members, facts, state, views, history_files } =
+        ReceivedSnapshot::read(file.as_ref(), &path)?;
     ensure!(
         facts.identity.cluster == shared.identity.cluster,
         "{} is of another cluster: remove it",
@@ -208,16 +143,11 @@ pub(crate) fn install(shared: &Shared, options: &NodeOptions) -> Result<()> {
         }
     }
     let snapshots = shared.snapshots_in(&data_dir.snapshots)?;
-    snapshots.write(&SnapshotFacts { identity: shared.identity, ..facts }, state)?;
-    if let Some((facts, history)) = history {
-        let views = shared.snapshots_in(&data_dir.views)?;
-        // The old snapshots are of no use without their log, and their history files may be replaced.
-        views.remove(&views.list()?)?;
-        if !history_files.is_empty() {
-            let log_id = shared.identity.cluster;
-            SavedFiles::write_copies(storage.as_ref(), &data_dir.views, log_id, history_files)?;
-        }
-        views.write(&SnapshotFacts { identity: shared.identity, term, ..facts }, history)?;
+    snapshots.write(&SnapshotFacts { identity: shared.identity, ..facts }, &state)?;
+    if let Some((facts, views)) = views {
+        let facts = SnapshotFacts { identity: shared.identity, term, ..facts };
+        replace_views(shared, &facts, &views, &history_files)
+            .with_context(|| format!("cannot install the history of {}", path.display()))?;
     }
     if in_cluster {
         adopt_history(shared, &hard_state)?;
@@ -233,6 +163,30 @@ pub(crate) fn install(shared: &Shared, options: &NodeOptions) -> Result<()> {
         ..DurableFacts::at(shared.identity, &facts.commands_tail(), &facts.events_tail())
     };
     Ok(Durable::open_or_create(storage.as_ref(), &data_dir.durable, &durable)?.store(&durable)?)
+}
+
+fn replace_views(
+    shared: &Shared,
+    facts: &SnapshotFacts,
+    views: &[u8],
+    history_files: &[ReceivedFile<'_>],
+) -> Result<()> {
+    let folder = &shared.data_dir.views;
+    let snapshots = shared.snapshots_in(folder)?;
+    // The old views are of no use without their log, and the new ones need their space.
+    snapshots.remove(&snapshots.list()?)?;
+    history_files::remove_unlisted(folder, &[], u64::MAX)?;
+    for (index, file) in history_files.iter().enumerate() {
+        if index % FILES_PER_REPORT == 0 {
+            info!(
+                "the snapshot's history is installed: file {} of {}",
+                index + 1,
+                history_files.len()
+            );
+        }
+        file.install(shared.storage.as_ref(), folder, shared.identity.cluster)?;
+    }
+    Ok(snapshots.write(facts, views)?)
 }
 
 /// Adopts the other node's history. A node of another history rejoins under a new member id.
@@ -281,20 +235,4 @@ pub(crate) fn remove(storage: &dyn Storage, data: &Path) -> Result<()> {
         storage.sync_directory(data)?;
     }
     Ok(())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_power_cut_leaves_the_old_or_the_new_snapshot() {
-        let data = Path::new("/data");
-        let facts =
-            SnapshotFacts { schema: Engine::new().state_schema(), ..SnapshotFacts::default() };
-        let mut bytes = facts_file::to_bytes(&HardStateFacts::default()).to_vec();
-        bytes.extend(facts_file::to_bytes(&DurableFacts::default()));
-        bytes.extend(snapshot::to_bytes(&facts, &[7; 100]));
-        store::sim::check_replacement(&data.join(NAME), |disk| save(disk, data, &bytes, 0));
-    }
 }

@@ -11,7 +11,7 @@ use super::config::ClusterConfig;
 use super::health::NodeStatus;
 use super::lag::LagProbes;
 use super::links::{Links, recover};
-use super::snapshot_transfer::LogGap;
+use super::snapshot_receiver::LogGap;
 use super::status::{ClusterStatus, Confirmation, Request};
 use super::status_logger::StatusLogger;
 use super::view::ClusterView;

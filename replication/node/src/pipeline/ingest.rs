@@ -21,7 +21,7 @@ use super::executed::ExecutedSlots;
 use super::external_rings::ExternalRings;
 use super::times::{IngestTimes, StageTimes};
 use crate::cluster::links::Links;
-use crate::cluster::snapshot_transfer::SnapshotSender;
+use crate::cluster::outgoing_snapshot::SnapshotSource;
 use crate::cluster::status::ClusterStatus;
 use crate::cluster::status_publisher::StatusPublisher;
 use crate::flags::Flags;
@@ -255,10 +255,10 @@ impl Ingest {
     pub(crate) fn report_to(
         &mut self,
         cluster_status: &Arc<ClusterStatus>,
-        snapshot_sender: SnapshotSender,
+        snapshots: SnapshotSource,
     ) {
         if let Some(links) = &mut self.links {
-            links.report_to(cluster_status, snapshot_sender);
+            links.report_to(cluster_status, snapshots);
             self.status_publisher =
                 Some(StatusPublisher::new(cluster_status.clone(), links.config()));
         }

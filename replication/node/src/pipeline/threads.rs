@@ -21,7 +21,7 @@ use super::snapshot_thread::SnapshotThread;
 use super::stage::{APPLY, EngineThread, INGEST, PARK_TIMEOUT, Requests, Stage, Threads};
 use super::sync_gate::SyncGate;
 use super::watchdog;
-use crate::cluster::snapshot_transfer::{SnapshotSender, SnapshotSource};
+use crate::cluster::outgoing_snapshot::SnapshotSource;
 use crate::cluster::status::ClusterStatus;
 use crate::node::Node;
 use crate::shared::Shared;
@@ -66,12 +66,9 @@ impl RunningNode {
                 waker.wake();
             });
             let storage = Arc::clone(&shared.storage);
-            let snapshot_sender = SnapshotSender::new(SnapshotSource {
-                storage,
-                data_dir: shared.data_dir.clone(),
-                request_snapshot,
-            });
-            ingest.report_to(cluster_status, snapshot_sender);
+            let source =
+                SnapshotSource { storage, data_dir: shared.data_dir.clone(), request_snapshot };
+            ingest.report_to(cluster_status, source);
             apply.set_cluster_status(cluster_status);
         }
         if let Some(times) = &threads.times {

@@ -23,7 +23,7 @@ use super::snapshot_fetch::SnapshotFetch;
 const STATUS_INTERVAL: Duration = Duration::from_millis(50);
 /// After this long without a heartbeat, the standby turns to another node.
 pub(super) const SILENCE_MAX: Duration = Duration::from_secs(2);
-/// The primary sends nothing while it makes a snapshot.
+/// A primary's heartbeats pause while it reads a snapshot, and in release 0.12 also its whole history.
 const SNAPSHOT_SILENCE_MAX: Duration = Duration::from_secs(60);
 /// The pause after a comparison that did not lead to frames.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
@@ -93,10 +93,7 @@ impl<'a> Follower<'a> {
             Some(Message::Compared(comparison)) => self.handle_comparison(comparison),
             Some(Message::Frames(frames)) => self.handle_frames(&frames),
             Some(Message::SnapshotPart { total_bytes, bytes }) => {
-                let Step::Fetching(fetch) = &mut self.step else {
-                    bail!("it has sent a snapshot without a request");
-                };
-                fetch.add_part(&self.session.address, total_bytes, &bytes)
+                self.handle_snapshot_part(total_bytes, &bytes)
             }
             Some(_) => bail!("it has sent a message that only a standby sends"),
         }
@@ -232,6 +229,19 @@ impl<'a> Follower<'a> {
         self.session.silence_max = SNAPSHOT_SILENCE_MAX;
         self.become_source(Step::Fetching(fetch), FollowState::FetchingSnapshot);
         self.session.queue(&Message::FetchSnapshot)
+    }
+
+    fn handle_snapshot_part(&mut self, total_bytes: u64, part: &[u8]) -> Result<()> {
+        let Step::Fetching(fetch) = &mut self.step else {
+            bail!("it has sent a snapshot without a request");
+        };
+        let Some(snapshot) = fetch.add_part(&self.session.address, total_bytes, part)? else {
+            return Ok(());
+        };
+        // The primary keeps its log only for a standby that it hears from. But a broken link is no reason to drop a
+        // complete snapshot.
+        let mut is_linked = true;
+        fetch.finish(snapshot, || is_linked = is_linked && self.session.keep_alive().is_ok())
     }
 
     /// Whether this log goes on where the peer's has a promotion. The later commands are then only here.

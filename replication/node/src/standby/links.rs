@@ -17,6 +17,7 @@ use super::follower;
 use super::sender;
 use super::session::Session;
 use super::site::{LinkProblem, Site, StandbyConfig};
+use crate::cluster::received_snapshot;
 use crate::pipeline::threads::RunningNode;
 use crate::seal::link_key;
 
@@ -90,6 +91,8 @@ impl Drop for StandbyLinks {
     fn drop(&mut self) {
         self.site.flags().close_inbox();
         self.site.is_stopped.store(true, Ordering::Release);
+        // The process may end before the thread that fetches a snapshot does.
+        received_snapshot::remove_unfinished(self.site.readers.storage.as_ref(), &self.site.data);
         // The port must be free for the next start within this process.
         if let Some(thread) = self.acceptor.take() {
             let _ = thread.join();

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use anyhow::{Result, bail, ensure};
+use anyhow::{Result, bail};
 use store::reader::ReadFrom;
 use store::segment::{self, LogKind};
 use store::{CursorKind, Error, Reader};
@@ -15,7 +15,7 @@ use super::messages::{Comparison, LogPoint, Message};
 use super::sent_points::{SentPoints, was_sent};
 use super::session::Session;
 use super::site::Site;
-use crate::cluster::received_snapshot;
+use crate::cluster::outgoing_snapshot::{OutgoingSnapshot, Preparation};
 
 /// Frames are collected for this long, which bounds the primary's work for each of them.
 const BATCH_INTERVAL: Duration = Duration::from_millis(20);
@@ -24,7 +24,8 @@ const BATCH_BYTES: usize = 256 << 10;
 enum Sending {
     Nothing,
     Frames(Box<Reader>, SentPoints),
-    Snapshot { bytes: Vec<u8>, sent: usize },
+    Preparing { preparation: Box<Preparation>, standby: u64 },
+    Snapshot { snapshot: Box<OutgoingSnapshot>, sent: u64 },
 }
 
 /// Serves one connection until it breaks, or until it has everything of a node that is stopping.
@@ -72,7 +73,8 @@ pub(super) fn serve(mut session: Session<'_>) -> Result<()> {
             Some(Message::Fence { successor }) => session.fence_for(successor),
             Some(Message::FetchSnapshot) => {
                 info!("the standby at {} fetches a snapshot", session.address);
-                sending = Sending::Snapshot { bytes: snapshot(site, standby)?, sent: 0 };
+                let preparation = Box::new(prepare_snapshot(site, standby)?);
+                sending = Sending::Preparing { preparation, standby };
             }
             Some(_) => bail!("it has sent a message that only a primary sends"),
         }
@@ -104,12 +106,21 @@ fn send_batch(session: &mut Session<'_>, sending: &mut Sending) -> Result<bool> 
             }
             Ok(has_more(reader))
         }
-        Sending::Snapshot { bytes, sent } => {
-            let part = bytes[*sent..bytes.len().min(*sent + BATCH_BYTES)].to_vec();
-            *sent += part.len();
-            session
-                .queue(&Message::SnapshotPart { total_bytes: bytes.len() as u64, bytes: part })?;
-            let has_more = *sent < bytes.len();
+        Sending::Preparing { preparation, standby } => {
+            let site = session.site;
+            let Some(snapshot) = preparation.advance(&site.snapshots, BATCH_INTERVAL)? else {
+                return Ok(false);
+            };
+            site.flags().retention_holds.lock().hold(*standby, snapshot.facts.commands_position);
+            *sending = Sending::Snapshot { snapshot: Box::new(snapshot), sent: 0 };
+            Ok(true)
+        }
+        Sending::Snapshot { snapshot, sent } => {
+            let total_bytes = snapshot.length();
+            let bytes = snapshot.read(*sent, BATCH_BYTES)?;
+            *sent += bytes.len() as u64;
+            session.queue(&Message::SnapshotPart { total_bytes, bytes })?;
+            let has_more = *sent < total_bytes;
             if !has_more {
                 *sending = Sending::Nothing;
             }
@@ -147,18 +158,10 @@ fn find(site: &Site, point: LogPoint) -> Result<(Comparison, Option<Reader>)> {
     }
 }
 
-/// A snapshot from which the retained log continues.
-fn snapshot(site: &Site, standby: u64) -> Result<Vec<u8>> {
+/// Begins to prepare a snapshot from which the retained log continues.
+fn prepare_snapshot(site: &Site, standby: u64) -> Result<Preparation> {
     let readers = &site.readers;
     let first = segment::first_tail(readers.storage.as_ref(), &readers.log, LogKind::Commands)?;
-    let holds = &site.flags().retention_holds;
-    holds.lock().hold(standby, first.position);
-    let bytes = site.snapshots.state(first.index + 1)?;
-    ensure!(
-        !bytes.is_empty(),
-        "there is no snapshot to send: take one with POST /admin/v1/snapshot"
-    );
-    let position = received_snapshot::commands_position(&bytes)?;
-    holds.lock().hold(standby, position);
-    Ok(bytes)
+    site.flags().retention_holds.lock().hold(standby, first.position);
+    Ok(Preparation::new(first.index + 1))
 }

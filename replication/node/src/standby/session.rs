@@ -97,6 +97,13 @@ impl<'a> Session<'a> {
         Ok(Some(message))
     }
 
+    /// Exchanges the status during other work, and drops all other messages.
+    pub(super) fn keep_alive(&mut self) -> Result<()> {
+        self.queue_status()?;
+        while self.receive(Duration::ZERO)?.is_some() {}
+        Ok(())
+    }
+
     fn handle_status(&mut self, status: &PeerStatus) {
         let now = Instant::now();
         self.echo = Some((status.sent_at, now));

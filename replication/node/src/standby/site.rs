@@ -23,7 +23,7 @@ use super::lag::Lag;
 use super::messages::PeerStatus;
 use super::peers::Peers;
 use super::role_file::RoleFile;
-use crate::cluster::snapshot_transfer::SnapshotSource;
+use crate::cluster::outgoing_snapshot::SnapshotSource;
 use crate::flags::Flags;
 use crate::pipeline::handle::NodeHandle;
 use crate::pipeline::threads::RunningNode;

@@ -4,23 +4,22 @@ use std::sync::atomic::Ordering;
 
 use anyhow::{Context, Result, ensure};
 use store::segment::{LogKind, first_tail};
-use tracing::{info, warn};
+use tracing::warn;
 
 use super::site::Site;
-use crate::cluster::received_snapshot;
+use crate::cluster::incoming_snapshot::{IncomingSnapshot, check_space, space_for};
 use crate::copy::copy_commands;
 use crate::offline::Folder;
 
-const MEGABYTE: u64 = 1_000_000;
-
 pub(super) struct SnapshotFetch<'a> {
     site: &'a Site,
-    bytes: Vec<u8>,
+    /// Begun by the first part.
+    incoming: Option<IncomingSnapshot<'a>>,
 }
 
 impl<'a> SnapshotFetch<'a> {
     pub(super) fn new(site: &'a Site) -> SnapshotFetch<'a> {
-        SnapshotFetch { site, bytes: Vec::new() }
+        SnapshotFetch { site, incoming: None }
     }
 
     /// For a log that the primary does not recognize. It lacks the newest of these commands if it was restored.
@@ -44,46 +43,48 @@ impl<'a> SnapshotFetch<'a> {
     }
 
     fn check_space(&self, bytes: u64) -> Result<()> {
-        let data = &self.site.data;
-        ensure!(
-            self.site.readers.storage.free_bytes(data).is_none_or(|free| free >= bytes),
-            "the disk of {} needs {} MB of free space: make room, and it goes on within a minute",
-            data.display(),
-            bytes.div_ceil(MEGABYTE)
-        );
-        Ok(())
+        Ok(check_space(self.site.readers.storage.as_ref(), &self.site.data, bytes)?)
     }
 
-    /// The snapshot is stored, and is then unpacked in place of the log.
-    fn space_for(&self, snapshot_bytes: u64) -> Result<u64> {
-        let data_dir = &self.site.snapshots.data_dir;
-        let segments = store::inspect(self.site.readers.storage.as_ref(), &data_dir.log)?.segments;
-        let log_bytes = segments.iter().map(|segment| segment.length).sum();
-        let freed = if data_dir.in_memory { 0 } else { log_bytes };
-        Ok(snapshot_bytes.saturating_add(snapshot_bytes.saturating_sub(freed)))
+    /// Stores a part. Returns the snapshot after the last one.
+    pub(super) fn add_part(
+        &mut self,
+        source: &str,
+        total_bytes: u64,
+        part: &[u8],
+    ) -> Result<Option<IncomingSnapshot<'a>>> {
+        let incoming = match self.incoming.take() {
+            Some(incoming) => incoming,
+            None => self.begin(source, total_bytes)?,
+        };
+        self.incoming.insert(incoming).append(part)?;
+        Ok(self.incoming.take_if(|incoming| incoming.is_complete()))
     }
 
-    /// After the last part, the site needs a restart.
-    pub(super) fn add_part(&mut self, source: &str, total_bytes: u64, part: &[u8]) -> Result<()> {
-        if self.bytes.is_empty() {
-            self.check_space(self.space_for(total_bytes)?).context("its snapshot does not fit")?;
-        }
-        let tenths = |bytes: &[u8]| bytes.len() as u64 * 10 / total_bytes.max(1);
-        let before = tenths(&self.bytes);
-        self.bytes.extend_from_slice(part);
-        if tenths(&self.bytes) > before {
-            info!("a snapshot of {source}: {} %", tenths(&self.bytes) * 10);
-        }
-        if (self.bytes.len() as u64) < total_bytes {
-            return Ok(());
-        }
+    fn begin(&self, source: &str, total_bytes: u64) -> Result<IncomingSnapshot<'a>> {
+        let site = self.site;
+        let storage = site.readers.storage.as_ref();
+        let needed_bytes = space_for(storage, &site.snapshots.data_dir, total_bytes)?;
+        self.check_space(needed_bytes).context("its snapshot does not fit")?;
+        IncomingSnapshot::begin(storage, &site.data, source.to_owned(), total_bytes)
+    }
+
+    /// Checks a complete snapshot, and keeps it. The site then needs a restart. `keep_alive` is called meanwhile.
+    pub(super) fn finish(
+        &self,
+        snapshot: IncomingSnapshot<'_>,
+        mut keep_alive: impl FnMut(),
+    ) -> Result<()> {
+        let contents = snapshot.check(|| {
+            ensure!(!self.site.is_stopped(), "this node is stopping");
+            keep_alive();
+            Ok(())
+        })?;
         // The lock keeps a promotion out, whose log the next start would replace with this snapshot.
         let mut inbox = self.site.flags().inbox.lock();
         ensure!(!inbox.is_closed, "this node no longer follows");
-        let storage = self.site.readers.storage.as_ref();
-        let is_newer =
-            received_snapshot::save(storage, &self.site.data, &self.bytes, inbox.end.index + 2)?;
-        ensure!(is_newer, "its snapshot is older than this standby's log");
+        ensure!(contents.index > inbox.end.index, "its snapshot is older than this standby's log");
+        snapshot.save()?;
         inbox.is_closed = true;
         self.site.has_new_snapshot.store(true, Ordering::Release);
         Ok(())

@@ -14,3 +14,4 @@ mod report;
 mod standby;
 mod stock_candles;
 mod stock_edits;
+mod transfer_memory;

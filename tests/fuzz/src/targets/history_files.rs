@@ -1,13 +1,14 @@
 //! Fuzzes the saved places of blocks in history files, and history files as a snapshot transfer sends them.
 
 use std::fs;
+use std::path::Path;
 use std::sync::OnceLock;
 
 use history_files::{
-    DamagedHistory, FileEntry, HistoryWriter, Row, RowList, SavedFiles, SavedLists, read_checked,
-    save_lists,
+    DamagedHistory, FileEntry, HistoryWriter, ReceivedFile, Row, RowList, SavedFiles, SavedLists,
+    read_checked, save_lists,
 };
-use store::SnapshotFacts;
+use store::{SimDisk, SnapshotFacts, Storage};
 
 use crate::choices::Choices;
 use crate::edit::damage_in_place;
@@ -21,6 +22,7 @@ pub const TARGET: Target =
 const ROWS: u64 = 3_000;
 const ROWS_KEPT: usize = 2_500;
 const FILE_BYTES: usize = 20_000;
+const ENTRY_BYTES: usize = 32;
 
 protocol::part! {
     pub struct NumberedRow {
@@ -76,11 +78,26 @@ fn corpus() -> Vec<Vec<u8>> {
 
 pub fn history_files(data: &[u8]) {
     load_list(&damaged(&fixture().saved_list, data));
-    let transfer = damaged(&fixture().transfer, data);
-    let files = FileEntry::split_files(&transfer);
-    note(("transfer", files.as_ref().map(Vec::len)));
-    if let Some(files) = files {
-        assert_eq!(transfer_of(files), transfer);
+    read_transfer(&damaged(&fixture().transfer, data));
+}
+
+/// A file that passes its check must have the body of one that was sent.
+fn read_transfer(bytes: &[u8]) {
+    let transfer = SimDisk::new().create(Path::new("/fetched"), 0).expect("a simulated file");
+    transfer.write_at(bytes, 0).expect("a simulated file");
+    let mut offset = 0;
+    let mut intact_count = 0;
+    while let Ok(file) = ReceivedFile::at(transfer.as_ref(), offset)
+        && file.check().is_ok()
+    {
+        let body = &bytes[offset as usize + ENTRY_BYTES..file.end as usize];
+        assert!(body.is_empty() || fixture().files.contents().any(|(_, sent)| sent == body));
+        offset = file.end;
+        intact_count += 1;
+    }
+    note(("transfer", intact_count));
+    if bytes == fixture().transfer {
+        assert_eq!(intact_count, fixture().files.contents().count());
     }
 }
 
