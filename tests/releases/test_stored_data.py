@@ -11,7 +11,7 @@ from support.exchange import demo, launch, reserved_port, serve
 from support.rest import Admin, Rest
 from support.wait import until
 
-PREVIOUS_RULES = 21
+PREVIOUS_RULES = 22
 IDS_SKIPPED = 10**12
 SERVED = [
     *((release, name) for release in RELEASES for name in ["serve", "killed"]),

@@ -476,7 +476,7 @@ fn a_plan_on_an_empty_log_is_everything_and_then_nothing() {
     let mut exchange = Exchange::new();
     let plan = exchange.plan(VENUE).unwrap();
     let expected = "\
-+ genesis with version 22 of the rules
++ genesis with version 23 of the rules
 + instrument BTCUSDT BTC/USDT TRADING PRICE_FILTER LOT_SIZE
 + account alice trade group 7 [TRADE DEPOSIT WITHDRAW]
 + account bob [TRADE DEPOSIT WITHDRAW]
@@ -550,7 +550,7 @@ fn a_log_of_older_rules_goes_on_under_the_newest() {
     exchange.apply(&joined.into());
     let plan = exchange.plan("server.idempotency_window_s = 5").unwrap();
     let expected = "\
-~ version of the rules  2 → 22
+~ version of the rules  2 → 23
 ~ venue server.idempotency_window_s  0 → 5
 ";
     assert_eq!(plan.to_string(), expected);

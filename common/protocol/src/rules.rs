@@ -4,7 +4,7 @@ use crate::{Command, MassCancelCause};
 
 /// The version of the previous release, which is the oldest that may share a cluster with this build. A cluster raises
 /// older rules before it serves, so only the engine and the readers of stored data need to know them.
-pub const RULES_PREVIOUS_RELEASE: u32 = 21;
+pub const RULES_PREVIOUS_RELEASE: u32 = 22;
 
 /// From this version on, client order ids can stay reserved after their order closes (docs/internals/rules.md §14).
 pub const RULES_CLOSED_CLIENT_IDS: u32 = 3;
@@ -108,6 +108,14 @@ pub const RULES_BROKER_MARGIN: u32 = 22;
 
 /// From this version on, the log has the start of each round (docs/internals/rules-venue.md §2).
 pub const RULES_ROUNDS: u32 = 23;
+
+/// From this version on, an account's limit buys that fill in an auction are taken from its buy-in
+/// (docs/internals/rules-short-sales.md §55).
+pub const RULES_LIMIT_COVERS: u32 = 23;
+
+/// From this version on, a triggered stop is the first order to be kept when exits are withdrawn
+/// (docs/internals/rules-short-sales.md §57).
+pub const RULES_TRIGGERED_STOPS_STAY: u32 = 23;
 
 /// The highest order id that an operator can skip to. It leaves room below 2^63, where SQL and SBE end.
 pub const SKIPPED_ORDER_ID_MAX: u64 = 9_000_000_000_000_000_000;

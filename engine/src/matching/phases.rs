@@ -329,7 +329,9 @@ impl Engine {
             interest.result_with(&source).clearing
         };
         self.limit_market_buys(instrument, with_source);
-        while self.withdraw_exits_before_uncross(instrument, with_source, out) {
+        while self.reduce_buy_ins_by_limit_buys(instrument, out)
+            || self.withdraw_exits_before_uncross(instrument, with_source, out)
+        {
             self.venue.market_mut(instrument).collect().unfunded.clear();
             self.limit_market_buys(instrument, with_source);
         }
@@ -434,6 +436,18 @@ impl Engine {
         market.record_trade(clearing.price, out);
         market.buckets.add(&market.trading_rules, now, clearing.price);
         self.traded.push((instrument, clearing.price));
+    }
+
+    /// Returns the buy orders that would get a fill if the auction ended now.
+    pub(crate) fn buyers_in_uncross(&self, instrument: InstrumentId) -> Vec<OrderIndex> {
+        let (interest, source) = self.auction_interest(instrument);
+        let AuctionResult { clearing, from_book } = interest.result_with(&source);
+        let Some(clearing) = clearing else { return Vec::new() };
+        let bought = clearing.quantity() - from_book[Side::Buy as usize];
+        if bought.is_zero() {
+            return Vec::new();
+        }
+        self.by_priority(instrument, Side::Buy, clearing.price, bought)
     }
 
     /// Returns the orders of one side in priority order, as many as are needed for `quantity`.

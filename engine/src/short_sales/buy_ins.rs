@@ -2,12 +2,14 @@
 
 use crate::engine::{EVENTS_PER_COMMAND_MAX, Engine};
 use crate::event_buffer::EventBuffer;
+use crate::matching::order_index::OrderIndex;
 use crate::matching::slab::{Order, Phase};
 use crate::order_manager::ledger::{Entry, Row};
+use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
 use protocol::command::*;
 use protocol::mirror::UpdateMirror;
-use protocol::rules::RULES_BROKER_MARGIN;
+use protocol::rules::{RULES_BROKER_MARGIN, RULES_LIMIT_COVERS};
 use protocol::short_sales::{BUY_IN_PREFIX, BuyInCause, BuyInEnded, BuyInSet, RecallShares};
 use protocol::synthetic::PlayTrades;
 use protocol::trading_day::{LiftHalt, SetPhase};
@@ -98,9 +100,38 @@ impl Engine {
 
     /// Must precede an uncross. A buy-in and its account's own market buys would all fill, and open a long position.
     pub(crate) fn reduce_buy_ins(&mut self, instrument: InstrumentId, out: &mut EventBuffer) {
-        if self.rules < RULES_BROKER_MARGIN {
-            return;
+        if self.rules >= RULES_BROKER_MARGIN {
+            self.take_covers_from_buy_ins(instrument, &BTreeSet::new(), out);
         }
+    }
+
+    /// The same for the limit buys that would get a fill. Returns whether it has changed a buy-in, after which further
+    /// orders may get one.
+    pub(crate) fn reduce_buy_ins_by_limit_buys(
+        &mut self,
+        instrument: InstrumentId,
+        out: &mut EventBuffer,
+    ) -> bool {
+        let mut pending = self.short_sales.buy_ins.values();
+        if self.rules < RULES_LIMIT_COVERS || !pending.any(|buy_in| buy_in.instrument == instrument)
+        {
+            return false;
+        }
+        let before = out.count();
+        let filled = BTreeSet::from_iter(self.buyers_in_uncross(instrument));
+        self.take_covers_from_buy_ins(instrument, &filled, out);
+        out.count() != before
+    }
+
+    /// Takes from each buy-in its account's collected market buys, and its limit buys that are among `filled`.
+    ///
+    /// A partly filled order counts whole, because it gets the shares that the buy-in gives up.
+    fn take_covers_from_buy_ins(
+        &mut self,
+        instrument: InstrumentId,
+        filled: &BTreeSet<OrderIndex>,
+        out: &mut EventBuffer,
+    ) {
         let pending = self.short_sales.buy_ins.iter();
         let of_stock = pending.filter(|(_, buy_in)| buy_in.instrument == instrument);
         for ((account, shares), buy_in) in Vec::from_iter(of_stock.map(|(key, set)| (*key, *set))) {
@@ -108,7 +139,8 @@ impl Engine {
             let mut own_buys = Amount::ZERO;
             for other in self.orders.iter_of_owner(self.orders.get(index).owner) {
                 let Order { side, phase, remaining, .. } = *self.orders.get(other);
-                if other != index && side == Side::Buy && phase == Phase::Collected {
+                let will_trade = phase == Phase::Collected || filled.contains(&other);
+                if other != index && side == Side::Buy && will_trade {
                     own_buys += remaining.into();
                 }
             }

@@ -5,16 +5,24 @@ use crate::engine::Engine;
 use crate::event_buffer::EventBuffer;
 use crate::matching::order_index::OrderIndex;
 use crate::matching::plan::Remaining;
-use crate::matching::slab::{Order, with_commission};
+use crate::matching::slab::{Order, Phase, with_commission};
 use crate::order_manager::draft::Draft;
 use crate::order_manager::ledger::Entry;
 use crate::order_manager::orders::Owner;
 use alloc::format;
 use alloc::vec::Vec;
 use protocol::command::*;
-use protocol::rules::RULES_BROKER_MARGIN;
+use protocol::rules::{RULES_BROKER_MARGIN, RULES_TRIGGERED_STOPS_STAY};
 use protocol::short_sales::{OrderGroup, StockPosition};
 use protocol::*;
+
+/// The order in which exits are kept. Stops protect the position, and a triggered one is already closing it.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Precedence {
+    TriggeredStop,
+    Stop,
+    Other,
+}
 
 impl Engine {
     /// The exchange's next market order. Its client order id is the prefix and a number.
@@ -108,8 +116,7 @@ impl Engine {
             }
         }
         if self.rules >= RULES_BROKER_MARGIN {
-            // Stops protect the position, so they are the first to be kept.
-            affected.sort_by_key(|order| OrderGroup::of(order.kind) != OrderGroup::Stop);
+            affected.sort_by_key(|order| self.precedence_of(order));
         }
         let mut kept = [[taken; OrderGroup::COUNT]; 2];
         for Order { id, .. } in affected {
@@ -122,6 +129,16 @@ impl Engine {
                 let room = self.closable(account, asset, order.side) - *kept;
                 *kept += self.limit_order_to(index, room.max(Amount::ZERO), reason, out);
             }
+        }
+    }
+
+    fn precedence_of(&self, order: &Order) -> Precedence {
+        if OrderGroup::of(order.kind) != OrderGroup::Stop {
+            Precedence::Other
+        } else if order.phase == Phase::Resting && self.rules >= RULES_TRIGGERED_STOPS_STAY {
+            Precedence::TriggeredStop
+        } else {
+            Precedence::Stop
         }
     }
 

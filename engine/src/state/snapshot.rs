@@ -379,7 +379,7 @@ impl Engine {
 
     /// The schema of this state. Until the rules are raised, a node of the previous release can start from its snapshot.
     pub fn state_schema(&self) -> u64 {
-        const PREVIOUS_RELEASE_KINDS: usize = 59;
+        const PREVIOUS_RELEASE_KINDS: usize = 60;
         if self.rules <= rules::RULES_PREVIOUS_RELEASE {
             return schemas()[PREVIOUS_RELEASE_KINDS - 1];
         }

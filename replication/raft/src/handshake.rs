@@ -30,10 +30,12 @@ const MAGIC: [u8; 8] = *b"OUTCRYLK";
 const FORMAT: u32 = 1;
 /// The schemas of commands and events in a hello, each with the first version of the rules that needs them. A build
 /// accepts only those that it knows, so the previous release is kept out once the log has newer rules.
-const SCHEMAS: [(u32, [u64; 2]); 3] = [
-    // The links of a standby, and a node of the previous release until it has opened its log.
+const SCHEMAS: [(u32, [u64; 2]); 4] = [
+    // The links of a standby.
     (0, [0x0bad_f552_d55f_e77d, 0x0a68_6262_cd8b_14d6]),
-    (RULES_PREVIOUS_RELEASE, [0x92c1_0711_e74f_f72f, 0x05b0_2abd_778c_ca66]),
+    // A node of the previous release, until it has opened a log with that release's rules.
+    (RULES_PREVIOUS_RELEASE - 1, [0x92c1_0711_e74f_f72f, 0x05b0_2abd_778c_ca66]),
+    (RULES_PREVIOUS_RELEASE, [0x85bd_faf1_ccde_4df6, 0x05b0_2abd_778c_ca66]),
     (RULES_PREVIOUS_RELEASE + 1, [COMMAND_SCHEMA, EVENT_SCHEMA]),
 ];
 pub(crate) const HELLO_LENGTH: usize = 80;

@@ -307,7 +307,7 @@ enum DueEntry {
 }
 
 /// The versions of docs/internals/rules.md that this follows. (§2)
-const RULES: std::ops::RangeInclusive<u32> = 2..=22;
+const RULES: std::ops::RangeInclusive<u32> = 2..=23;
 /// Events of one command after which the trigger queue stops. (§8)
 const EVENTS_MAX: usize = 10_000;
 /// Commands between two `StateHashed` events. (§1)

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use engine::{Engine, RULES_VERSION};
 use model::Pair;
 use protocol::command::SetRules;
-use protocol::rules::RULES_SHORT_SALES;
+use protocol::rules::{RULES_BROKER_MARGIN, RULES_SHORT_SALES};
 use protocol::short_sales::{SELL_OUT_PREFIX, SetLoan};
 use protocol::trading_day::EndTradingDay;
 use protocol::*;
@@ -112,8 +112,12 @@ fn the_engine_equals_the_model_and_a_replay_also_after_restarts() {
         let mut slots = slots();
         let mut observer = Observer { counts, ..Observer::default() };
         for sequence in (1..=8_500).map(Sequence) {
-            // Some logs begin under the released rules, and are upgraded with their orders and debts.
-            let is_old = seed % 5 == 4 && sequence < UPGRADE_AT;
+            // Some logs begin under released rules, and are upgraded with their orders and debts.
+            let rules_max = match seed % 5 {
+                3 if sequence < UPGRADE_AT => RULES_BROKER_MARGIN,
+                4 if sequence < UPGRADE_AT => RULES_SHORT_SALES,
+                _ => RULES_VERSION,
+            };
             let step = match sequence {
                 UPGRADE_AT => Step::new(upgrade),
                 Sequence(number) if number % 1_000 == 500 => set_cash_debt(8_000),
@@ -123,10 +127,8 @@ fn the_engine_equals_the_model_and_a_replay_also_after_restarts() {
             };
             let (stamp, mut command) = slots.resolve(&step);
             match &mut command {
-                Command::Genesis(genesis) if is_old => {
-                    genesis.rules = genesis.rules.min(RULES_SHORT_SALES);
-                }
-                Command::SetRules(set) if is_old => set.rules = set.rules.min(RULES_SHORT_SALES),
+                Command::Genesis(genesis) => genesis.rules = genesis.rules.min(rules_max),
+                Command::SetRules(set) => set.rules = set.rules.min(rules_max),
                 _ => {}
             }
             let events = pair.apply(stamp, &command);

@@ -62,11 +62,21 @@ fn nodes_of_one_cluster_with_one_key_link() {
 fn a_node_greets_as_the_previous_release_until_the_rules_are_raised_and_links_with_both() {
     let released = Hello { rules: RULES_PREVIOUS_RELEASE, ..hello(2, 7) };
     let upgraded = Hello { rules: RULES_PREVIOUS_RELEASE + 1, ..hello(1, 7) };
-    let schemas = [0x92c1_0711_e74f_f72f_u64, 0x05b0_2abd_778c_ca66].map(u64::to_le_bytes).concat();
+    let schemas = [0x85bd_faf1_ccde_4df6_u64, 0x05b0_2abd_778c_ca66].map(u64::to_le_bytes).concat();
     assert_eq!(released.to_bytes()[64..], schemas);
     assert_ne!(upgraded.to_bytes()[64..], schemas);
     let mut sides =
         [side(Side::Dials, b"secret", released), side(Side::Accepts, b"secret", upgraded)];
+    assert_eq!(shake(&mut sides), [Ok(()), Ok(())]);
+}
+
+#[test]
+fn a_node_of_the_previous_release_links_before_it_has_opened_its_log() {
+    let starting = Hello { rules: RULES_PREVIOUS_RELEASE - 1, ..hello(2, 7) };
+    let schemas = [0x92c1_0711_e74f_f72f_u64, 0x05b0_2abd_778c_ca66].map(u64::to_le_bytes).concat();
+    assert_eq!(starting.to_bytes()[64..], schemas);
+    let ours = Hello { rules: RULES_PREVIOUS_RELEASE, ..hello(1, 7) };
+    let mut sides = [side(Side::Dials, b"secret", starting), side(Side::Accepts, b"secret", ours)];
     assert_eq!(shake(&mut sides), [Ok(()), Ok(())]);
 }
 

@@ -6,7 +6,12 @@ use std::cmp::Reverse;
 
 impl Model {
     /// Returns the orders that would trade at this price, in priority order.
-    fn takers_at(&self, instrument: InstrumentId, side: Side, price: Price) -> Vec<&Order> {
+    pub(super) fn takers_at(
+        &self,
+        instrument: InstrumentId,
+        side: Side,
+        price: Price,
+    ) -> Vec<&Order> {
         let upper = |order: &Order| {
             let is_unlimited =
                 order.location == OrderLocation::Collected && self.has_stock_auctions(instrument);

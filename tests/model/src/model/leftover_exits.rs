@@ -54,8 +54,12 @@ impl Model {
         }
     }
 
-    /// Takes from each buy-in what the market buys of its account will buy. (§55)
-    pub(super) fn reduce_buy_ins(&mut self, stock: InstrumentId) {
+    /// Takes from each buy-in what the market buys of its account will buy, and its `covers`. (§55)
+    pub(super) fn reduce_buy_ins(
+        &mut self,
+        stock: InstrumentId,
+        covers: &BTreeMap<AccountId, i128>,
+    ) {
         for buy_in in Vec::from_iter(self.short_sales.buy_ins.values().copied()) {
             let Some(order) = self.orders.get(&buy_in.order).cloned() else { continue };
             let mut own = self.open_orders(buy_in.account, Some(stock));
@@ -63,19 +67,38 @@ impl Model {
                 let is_collected = other.location == OrderLocation::Collected;
                 is_collected && other.request.side == Side::Buy && other.id != order.id
             });
-            if self.rules < 22 || buy_in.instrument != stock || own.is_empty() {
+            let bought = total_remaining(&own) + covers.get(&buy_in.account).unwrap_or(&0);
+            if self.rules < 22 || buy_in.instrument != stock || bought == 0 {
                 continue;
             }
             let short = self.closable(buy_in.account, stock, Side::Buy);
-            let room = short - buy_in.short_max.0 - total_remaining(&own);
+            let room = short - buy_in.short_max.0 - bought;
             let lot = i128::from(self.lot_size(stock));
             if room < lot {
                 self.expire(order.id, OrderStatus::Expired, CloseReason::Exchange);
             } else if room < order.remaining().into() {
-                let quantity = Quantity((room / lot * lot) as u64);
+                let quantity = Quantity(order.executed + (room / lot * lot) as u64);
                 self.amend_with_pair(order.id, quantity, order.request.client_order_id);
             }
         }
+    }
+
+    /// Takes from each buy-in the limit buys of its account that get a fill too. Returns whether it has changed one. (§55)
+    pub(super) fn reduce_buy_ins_again(&mut self, stock: InstrumentId) -> bool {
+        if self.rules < 23 {
+            return false;
+        }
+        let Indication { price, quantity: mut unsold, .. } = self.indication(stock);
+        let mut covers: BTreeMap<AccountId, i128> = BTreeMap::new();
+        for buy in self.takers_at(stock, Side::Buy, price) {
+            if unsold > 0 && buy.location != OrderLocation::Collected {
+                *covers.entry(buy.request.account).or_default() += i128::from(buy.remaining());
+            }
+            unsold -= i128::from(buy.funded());
+        }
+        let events_before = self.events.len();
+        self.reduce_buy_ins(stock, &covers);
+        self.events.len() > events_before
     }
 
     /// Returns whether it has changed an order.

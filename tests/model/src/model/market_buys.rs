@@ -10,11 +10,11 @@ impl Model {
 
     /// The steps before `AuctionUncrossed`.
     pub(super) fn limit_market_buys(&mut self, instrument: InstrumentId) {
-        self.reduce_buy_ins(instrument);
+        self.reduce_buy_ins(instrument, &BTreeMap::new());
         if !self.has_stock_auctions(instrument) {
             return;
         }
-        let buys: Vec<OrderId> = self
+        let mut buys: Vec<OrderId> = self
             .on_instrument(instrument)
             .filter(|order| order.location == OrderLocation::Collected)
             .filter(|order| order.request.side == Side::Buy)
@@ -25,7 +25,9 @@ impl Model {
             self.update_hold_and_emit(*id);
         }
         self.lower_to_funds(instrument, &buys);
-        while self.withdraw_before_uncross(instrument) {
+        while self.reduce_buy_ins_again(instrument) || self.withdraw_before_uncross(instrument) {
+            // A buy-in may have expired.
+            buys.retain(|id| self.orders.contains_key(id));
             buys.iter().for_each(|id| self.order_mut(*id).unfunded = 0);
             self.lower_to_funds(instrument, &buys);
         }

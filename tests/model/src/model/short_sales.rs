@@ -636,7 +636,12 @@ impl Model {
         orders.retain(|order| groups.contains(&self.order_group(order)) && !is_buy_in(order.id));
         if self.rules >= 22 {
             let stops = [OrderKind::StopLoss, OrderKind::StopLossLimit];
-            orders.sort_by_key(|order| (!stops.contains(&order.request.kind), order.id));
+            orders.sort_by_key(|order| {
+                let is_stop = stops.contains(&order.request.kind);
+                let is_in_book = matches!(order.location, OrderLocation::Resting(_));
+                let goes_first = self.rules >= 23 && is_stop && is_in_book;
+                (!goes_first, !is_stop, order.id)
+            });
         }
         let lot = i128::from(self.lot_size(stock));
         let mut kept: BTreeMap<(Side, u8), i128> = BTreeMap::new();
