@@ -40,6 +40,13 @@ def test_conditional_orders_are_listed_separately_and_need_no_margin(trader, sto
     assert_fields(trader.call("account"), totalOpenOrderInitialMargin="0")
 
 
+def test_only_a_trailing_stop_has_an_activation_price_and_a_callback_rate(trader, stop, take_profit):
+    trailing = trader.conditional("SELL", "TRAILING_STOP_MARKET", quantity="1", activatePrice="105", callbackRate="1")
+    assert_fields(trailing, activatePrice="105", callbackRate="1")
+    for response in [stop, take_profit, trader.call("query_algo", algoId=stop["algoId"])]:
+        assert not {"activatePrice", "callbackRate"} & response.keys()
+
+
 def test_a_reduce_only_order_behind_one_that_covers_the_position_is_rejected(trader, closing_ask):
     with rejected(-4118):
         trader.limit("SELL", "1", "109", reduceOnly="true")

@@ -64,14 +64,6 @@ pub(crate) fn queried_order(json: &mut Json, views: &Views, queried: &Order) {
 
 /// Writes an algo order as the result of a command.
 pub(crate) fn algo_order(json: &mut Json, market: &Market, accounts: &Accounts, algo: &AlgoOrder) {
-    algo_fields(json, market, accounts, algo);
-    if algo.request.kind != AlgoKind::TrailingStopMarket {
-        json.text_field("activatePrice", "");
-        json.text_field("callbackRate", "");
-    }
-}
-
-fn algo_fields(json: &mut Json, market: &Market, accounts: &Accounts, algo: &AlgoOrder) {
     let request = &algo.request;
     let options = accounts
         .account(request.account)
@@ -102,6 +94,7 @@ fn algo_fields(json: &mut Json, market: &Market, accounts: &Accounts, algo: &Alg
     json.flag_field("closePosition", request.closes_position);
     json.flag_field("priceProtect", request.protects_price);
     json.flag_field("reduceOnly", request.only_reduces());
+    // Binance's documents show these as empty texts in other orders, but its responses leave them out.
     if is_trailing {
         json.decimal_field("activatePrice", request.trigger_price);
         json.trimmed_field("callbackRate", u64::from(request.callback_rate) * BASIS_POINT);
@@ -114,7 +107,7 @@ fn algo_fields(json: &mut Json, market: &Market, accounts: &Accounts, algo: &Alg
 
 /// Writes an algo order as the result of a query.
 pub(crate) fn queried_algo_order(json: &mut Json, views: &Views, algo: &AlgoOrder) {
-    algo_fields(json, &views.market, &views.accounts, algo);
+    algo_order(json, &views.market, &views.accounts, algo);
     let placed = views.accounts.order_of(algo);
     let id = Some(algo.order.0).filter(|id| *id > 0);
     json.text_field("actualOrderId", &id.map_or(String::new(), |id| id.to_string()));

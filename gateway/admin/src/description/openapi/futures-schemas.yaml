@@ -247,8 +247,8 @@
         updateTime: { type: integer }
         triggerTime: { type: integer }
         goodTillDate: { type: integer }
-        activatePrice: { type: string }
-        callbackRate: { type: string }
+        activatePrice: { type: string, description: "Only in a trailing stop" }
+        callbackRate: { type: string, description: "Only in a trailing stop" }
         actualOrderId: { type: string }
         actualPrice: { $ref: "#/components/schemas/Decimal" }
         icebergQuantity: { type: "null" }
