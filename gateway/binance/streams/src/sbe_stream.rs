@@ -10,7 +10,7 @@ use super::payload::Top;
 use super::sbe_payload;
 use super::subscribers::Output;
 
-pub(super) const DEPTH_INTERVAL_NS: u64 = 20 * MILLISECOND_NS;
+pub(super) const DEPTH_INTERVAL_NS: u64 = 10 * MILLISECOND_NS;
 pub(super) const SNAPSHOT_INTERVAL_NS: u64 = 50 * MILLISECOND_NS;
 /// A message is sent early when it has collected this many trades or book changes. The schema counts the levels
 /// of a side in 16 bits.

@@ -16,8 +16,8 @@ use super::session::{Dialect, Session};
 use super::text::TextWriter;
 
 /// The interval of book updates that are not sent at once: in FIX SBE, and in the other dialects.
-pub(super) const SBE_INTERVAL_NS: u64 = 20 * MILLISECOND_NS;
-const INTERVAL_NS: u64 = 5 * SBE_INTERVAL_NS;
+pub(super) const SBE_INTERVAL_NS: u64 = 10 * MILLISECOND_NS;
+const INTERVAL_NS: u64 = 10 * SBE_INTERVAL_NS;
 /// Up to this many levels of a side are compared after every command; more are compared at intervals.
 const COMPARED_AT_ONCE_MAX: usize = 20;
 /// An update is sent early when it has collected this many trades or book changes. FIX SBE counts the levels of a

@@ -128,7 +128,7 @@ fn depth_messages_rebuild_the_book() {
             market.run_random(&mut random);
             for diff in diffs.decoded("DepthDiffStreamEvent") {
                 let time = diff["eventTime"].as_u64().unwrap();
-                assert!(time % 20_000 == 0 && time > time_us, "seed {seed}: {diff}");
+                assert!(time % 10_000 == 0 && time > time_us, "seed {seed}: {diff}");
                 assert_eq!(diff["firstBookUpdateId"], update + 1, "seed {seed}");
                 update = diff["lastBookUpdateId"].as_u64().unwrap();
                 apply(&mut local, &diff);
@@ -167,7 +167,7 @@ fn more_levels_than_a_group_can_count_come_in_several_messages() {
     let client = subscribe(&mut market, Encoding::Sbe, "btcusdt@depth");
     let events: Vec<_> = (1..=70_000).map(|price| market.level(Side::Buy, price, 1)).collect();
     market.run(0, &events);
-    market.run(20 * MS, &[]);
+    market.run(10 * MS, &[]);
     let (mut local, diffs) = (Book::default(), client.decoded("DepthDiffStreamEvent"));
     for (diff, first) in diffs.iter().zip((1..).step_by(ENTRIES_MAX)) {
         assert_eq!(diff["firstBookUpdateId"], first);

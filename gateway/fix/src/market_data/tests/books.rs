@@ -205,7 +205,7 @@ fn more_levels_than_an_sbe_group_can_count_come_in_several_messages() {
     client.send(&mut market, "35=V|262=a|263=1|264=5|146=1|55=BTCUSDT|267=2|269=0|269=1|").unwrap();
     let levels: Vec<_> = (1..=70_000).map(|price| (Side::Buy, price, 1)).collect();
     set_levels(&mut market, 0, &levels);
-    set_levels(&mut market, 20, &[]);
+    set_levels(&mut market, 10, &[]);
     let (depth, trades) = (usize::MAX, (0, Vec::new()));
     let mut follower =
         Follower { client, depth, sides: Side::ALL, book: Book::new(), update: 0, trades };
