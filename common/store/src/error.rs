@@ -124,9 +124,11 @@ impl Error {
     /// The operating system's error, for a caller that names the file itself.
     pub(crate) fn into_io(self) -> io::Error {
         match self {
-            Error::Io { source, .. }
-            | Error::NoSpace { source, .. }
-            | Error::SyncFailed { source, .. } => source,
+            Error::Io { source, .. } | Error::NoSpace { source, .. } => source,
+            // It may have been the file's folder.
+            Error::SyncFailed { file, source } => {
+                io::Error::new(source.kind(), format!("cannot sync {}: {source}", file.display()))
+            }
             other => io::Error::other(other),
         }
     }

@@ -121,7 +121,7 @@ impl Storage for Disk {
     }
 
     fn sync_directory(&self, directory: &Path) -> io::Result<()> {
-        with_descriptor(|| File::open(directory))?.sync_all()
+        sync_open_directory(&with_descriptor(|| File::open(directory))?)
     }
 
     fn list(&self, directory: &Path) -> io::Result<Vec<String>> {
@@ -243,8 +243,19 @@ pub(crate) fn create_directory(directory: &Path) -> io::Result<()> {
     match with_descriptor(|| File::open(parent)) {
         // The parent belongs to another user, who is responsible for it.
         Err(error) if error.kind() == io::ErrorKind::PermissionDenied => Ok(()),
-        opened => opened?.sync_all(),
+        opened => sync_open_directory(&opened?),
     }
+}
+
+/// Some file systems, such as the shared folders of virtual machines, cannot sync a folder. That is no failed write,
+/// and nothing else would make its names more durable, so this goes on as PostgreSQL and SQLite do.
+fn sync_open_directory(directory: &File) -> io::Result<()> {
+    const UNSUPPORTED: [Errno; 3] = [Errno::INVAL, Errno::NOTSUP, Errno::OPNOTSUPP];
+    let Err(error) = directory.sync_all() else { return Ok(()) };
+    if Errno::from_io_error(&error).is_some_and(|errno| UNSUPPORTED.contains(&errno)) {
+        return Ok(());
+    }
+    Err(error)
 }
 
 fn fallocate(file: &File, length: u64) -> Result<(), Errno> {
@@ -306,6 +317,17 @@ mod tests {
         // Some file systems count no block before they write back.
         file.sync_all().unwrap();
         assert!(file.metadata().unwrap().blocks() * 512 >= 300_000);
+    }
+
+    #[test]
+    #[cfg(target_os = "linux")]
+    fn a_folder_that_cannot_be_synced_is_no_error() {
+        // Linux responds for this device as it does for such a folder.
+        let unsyncable = Path::new("/dev/null");
+        let error = File::open(unsyncable).unwrap().sync_all().unwrap_err();
+        assert_eq!(Errno::from_io_error(&error), Some(Errno::INVAL));
+        Disk.sync_directory(unsyncable).unwrap();
+        assert!(Disk.sync_directory(&unsyncable.join("missing")).is_err());
     }
 
     #[test]

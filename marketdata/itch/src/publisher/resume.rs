@@ -3,7 +3,7 @@
 //! A session may continue only if the log still has every command whose messages were sent. Otherwise the same
 //! numbers would get other messages.
 
-use std::fs::{self, File};
+use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -71,7 +71,7 @@ pub(super) struct Resumed {
 pub(super) fn end_session(data: &Path) -> io::Result<()> {
     match fs::remove_file(data.join(FOLDER).join(BOOT_FILE)) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
-        removed => removed.and_then(|()| File::open(data.join(FOLDER))?.sync_all()),
+        removed => removed.and_then(|()| Disk.sync_directory(&data.join(FOLDER))),
     }
 }
 

@@ -6,7 +6,8 @@ use std::path::Path;
 use anyhow::{Context, Result, ensure};
 use bus::LogMatch;
 use store::{
-    Frame, FrameMeta, Lock, LogKind, ReadFrom, SegmentHeader, SnapshotFacts, Tail, segment,
+    Disk, Frame, FrameMeta, Lock, LogKind, ReadFrom, SegmentHeader, SnapshotFacts, Storage, Tail,
+    segment,
 };
 use tracing::warn;
 
@@ -85,7 +86,7 @@ fn restore_segments(
         fs::copy(log.join(name), into.join(name))?;
         fs::File::open(into.join(name))?.sync_all()?;
     }
-    fs::File::open(&into)?.sync_all()?;
+    Disk.sync_directory(&into)?;
     staging.finish(new)
 }
 
