@@ -83,8 +83,8 @@ pub fn begin_cluster(settings: &Settings) -> Result<()> {
     node::leave_standby_role(&options.data)?;
     node::renumber(&options.data, cluster.node.into())?;
     let had_key = Sealer::open(&options.data)?.is_some();
-    Sealer::open_or_create(&options.data)?;
     node::ignore_in_git(&options.data);
+    Sealer::open_or_create(&options.data)?;
     let begun =
         node::begin_cluster(&options, link_key(&options.data)?, SystemClock::default().read());
     if begun.is_err() && !had_key {

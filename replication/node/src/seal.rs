@@ -12,6 +12,9 @@ use std::io::{ErrorKind, Read, Write};
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt, PermissionsExt};
 use std::path::Path;
 use std::{fmt, io};
+use store::{Disk, Storage};
+
+use crate::gitignore::ignore_in_git;
 
 /// Bytes of `secret.key`.
 pub const SECRET_KEY_LENGTH: usize = 32;
@@ -90,10 +93,11 @@ impl Sealer {
     pub fn open_shared(directory: &Path) -> Result<Sealer> {
         let key = read_shared_key(directory)?;
         // An operator has copied the file here. If a power failure took it, the node could not start.
-        for path in [&directory.join(FILE_NAME), directory] {
-            let synced = File::open(path).and_then(|file| file.sync_all());
-            synced.with_context(|| format!("cannot sync {}", path.display()))?;
-        }
+        let path = directory.join(FILE_NAME);
+        let synced = File::open(&path).and_then(|file| file.sync_all());
+        synced.with_context(|| format!("cannot sync {}", path.display()))?;
+        let synced = Disk.sync_directory(directory);
+        synced.with_context(|| format!("cannot sync {}", directory.display()))?;
         Ok(Sealer::in_memory(key))
     }
 
@@ -215,6 +219,7 @@ pub fn write_key(directory: &Path, key: &[u8; SECRET_KEY_LENGTH]) -> Result<()> 
         .mode(0o700)
         .create(directory)
         .with_context(|| format!("cannot make {}", directory.display()))?;
+    ignore_in_git(directory);
     // A file left by a crash was never used: a key is valid only once it has its final name.
     match fs::remove_file(&new) {
         Err(error) if error.kind() != ErrorKind::NotFound => {
@@ -228,7 +233,7 @@ pub fn write_key(directory: &Path, key: &[u8; SECRET_KEY_LENGTH]) -> Result<()> 
         file.sync_all()?;
         fs::hard_link(&new, &path)?;
         fs::remove_file(&new)?;
-        File::open(directory)?.sync_all()
+        Disk.sync_directory(directory)
     };
     write().with_context(|| format!("cannot make {shown}"))
 }

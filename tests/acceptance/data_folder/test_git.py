@@ -1,5 +1,7 @@
 """Git ignores all that an exchange writes into its folder, and nothing else."""
 
+import subprocess
+
 import pytest
 from support.commands import background, run
 from support.exchange import demo, serve
@@ -78,3 +80,19 @@ def test_the_users_own_file_stays(binary, project, text):
     start_and_stop(binary, project)
     start_and_stop(binary, project)
     assert (project / "data/.gitignore").read_text() == text
+
+
+@pytest.mark.parametrize("content", [b"", bytes(700)], ids=["empty", "zeros"])
+def test_a_file_that_a_power_failure_has_emptied_is_written_again(binary, project, content):
+    start_and_stop(binary, project)
+    (project / "data/.gitignore").write_bytes(content)
+    start_and_stop(binary, project)
+    assert offered(project) == OWN
+
+
+def test_the_key_of_tls_is_ignored_even_if_the_start_fails_right_after_it(binary, project):
+    settings = ["--set=tls.mode=both", "--set=tls.trust_folder=data/notes.md/below-a-file"]
+    start = subprocess.run([binary, "serve", "--listen=0", "--data=data", *settings], cwd=project, capture_output=True)
+    assert b"tls.trust_folder: cannot write" in start.stderr
+    assert (project / "data/tls/server.pem").exists()
+    assert offered(project) == OWN

@@ -245,6 +245,8 @@ impl<'a> Startup<'a> {
         if self.config.local.gateway.tls.identity().is_none() {
             if certificate::ca_file(&self.config.local).is_some() {
                 self.check_data()?;
+                // The server's private key is the first secret in a new folder.
+                node::ignore_in_git(self.data());
             }
             self.config.local.gateway.tls = certificate::open(&self.config)?;
         }
