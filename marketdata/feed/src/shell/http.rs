@@ -1,18 +1,20 @@
 //! GET requests to a venue, with limits on their time and size.
 
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use http_body_util::{BodyExt, Empty, Limited};
 use hyper::Request;
 use hyper::body::{Bytes, Incoming};
 use hyper::header::{HeaderMap, RANGE, RETRY_AFTER, USER_AGENT};
+use hyper::http::Extensions;
 use hyper_util::client::legacy::Client;
 use hyper_util::rt::TokioExecutor;
 use tokio::time::timeout;
 
 use super::clock::now_ns;
 use super::error::Error;
-use super::net::{AGENT, Net, Target};
+use super::net::{AGENT, HasResponded, Net, Target};
 
 /// The size limit of a response body. 5,000 levels per side take about 300 KiB.
 const BODY_BYTES_MAX: usize = 16 << 20;
@@ -95,13 +97,22 @@ impl HttpClient {
             request = request.header(RANGE, format!("bytes={offset}-"));
         }
         let request = request.body(Empty::new()).map_err(|_| Error::Url { url: url.to_owned() })?;
-        let response = match self.0.request(request.clone()).await {
-            // The server may close an idle connection at any time, and a GET can be repeated.
-            Err(error) if !error.is_connect() => self.0.request(request).await,
-            response => response,
-        };
-        response.map_err(|error| Error::Request(Box::new(error)))
+        let response = self.0.request(request).await;
+        let response = response.map_err(|error| Error::Request(Box::new(error)))?;
+        if let Some(HasResponded(has_responded)) = response.extensions().get() {
+            has_responded.store(true, Ordering::Relaxed);
+        }
+        Ok(response)
     }
+}
+
+/// Whether a request got no response on a connection that had been idle. A server may close those at any time.
+pub(super) fn failed_on_reused_connection(error: &Error) -> bool {
+    let Error::Request(error) = error else { return false };
+    let Some(connection) = error.connect_info() else { return false };
+    let mut extras = Extensions::new();
+    connection.get_extras(&mut extras);
+    extras.get().is_some_and(|HasResponded(has_responded)| has_responded.load(Ordering::Relaxed))
 }
 
 pub(super) fn number<T: std::str::FromStr>(headers: &HeaderMap, name: &str) -> Option<T> {

@@ -4,6 +4,7 @@ use std::error::Error as _;
 use std::io;
 use std::net::IpAddr;
 use std::path::PathBuf;
+use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, LazyLock};
 use std::task::{Context, Poll};
 use std::time::Duration;
@@ -67,9 +68,13 @@ impl<T: AsyncRead + AsyncWrite + Unpin + Send> Duplex for T {}
 
 impl Connection for Box<dyn Duplex> {
     fn connected(&self) -> Connected {
-        Connected::new()
+        Connected::new().extra(HasResponded::default())
     }
 }
+
+/// Whether a connection has had a response. It is in the extensions of each response and failed request on it.
+#[derive(Clone, Default)]
+pub(super) struct HasResponded(pub(super) Arc<AtomicBool>);
 
 /// A parsed URL.
 #[derive(Debug, Clone, PartialEq, Eq)]

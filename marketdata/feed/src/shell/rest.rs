@@ -13,7 +13,7 @@ use tokio::sync::Semaphore;
 
 use super::clock::{now_ns, sleep_until_ns};
 use super::error::Error;
-use super::http::{HttpClient, HttpOptions, Response};
+use super::http::{HttpClient, HttpOptions, Response, failed_on_reused_connection};
 use super::net::{Net, Target};
 use super::socket::Socket;
 use crate::adapter::{Limits, Venue};
@@ -104,7 +104,7 @@ impl RestClient {
         let _permit = self.permits.acquire().await;
         let host = Target::parse(url)?.authority;
         self.wait_for(&host, |now| self.spend(&host, url, now, weight, self.reserve)).await;
-        self.send(url).await
+        self.send(url, weight, self.reserve).await
     }
 
     /// Like [`RestClient::get`], but returns `None` if the request would have to wait.
@@ -115,11 +115,10 @@ impl RestClient {
         is_urgent: bool,
     ) -> Option<impl Future<Output = Result<Response, Error>>> {
         let permit = self.permits.try_acquire().ok()?;
+        let reserve = if is_urgent { self.reserve / URGENT_RESERVE_DIVISOR } else { self.reserve };
         // `send` reports an invalid URL.
         if let Ok(Target { authority: host, .. }) = Target::parse(&url) {
             let now = now_ns();
-            let reserve =
-                if is_urgent { self.reserve / URGENT_RESERVE_DIVISOR } else { self.reserve };
             if self.blocked_until(&host, now).is_some()
                 || self.spend(&host, &url, now, weight, reserve).is_err()
             {
@@ -128,13 +127,21 @@ impl RestClient {
         }
         Some(async move {
             let _permit = permit;
-            self.send(&url).await
+            self.send(&url, weight, reserve).await
         })
     }
 
-    async fn send(&self, url: &str) -> Result<Response, Error> {
+    /// Sends a request whose weight is spent. If a reused connection fails, it spends the weight again and repeats it.
+    async fn send(&self, url: &str, weight: u32, reserve: u32) -> Result<Response, Error> {
         let host = Target::parse(url)?.authority;
-        let response = self.http.get(url, self.options).await?;
+        let response = match self.http.get(url, self.options).await {
+            Err(error) if failed_on_reused_connection(&error) => {
+                // The venue may have counted the first one.
+                self.wait_for(&host, |now| self.spend(&host, url, now, weight, reserve)).await;
+                self.http.get(url, self.options).await?
+            }
+            response => response?,
+        };
         let Response { status, retry_after_s, used_weight, .. } = response;
         self.with_weights(&host, |weights| {
             weights.address.handle_response(now_ns(), status, retry_after_s, used_weight);
@@ -211,5 +218,58 @@ impl RestClient {
             let known = blocked.entry(host.to_owned()).or_default();
             *known = budget.blocked_until_ns().max(*known);
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::{BufRead, BufReader, Write};
+    use std::net::TcpListener;
+
+    use super::*;
+    use crate::binance::Binance;
+    use crate::shell::net::NetOptions;
+
+    const WEIGHT: u32 = 10;
+
+    /// Each connection responds to its number of requests, and closes when it has read another.
+    fn serve(listener: &TcpListener, responses: &[usize]) {
+        for &count in responses {
+            let (mut stream, _) = listener.accept().unwrap();
+            let lines = BufReader::new(stream.try_clone().unwrap()).lines();
+            let mut ends_of_requests = lines.map_while(Result::ok).filter(String::is_empty);
+            for _ in ends_of_requests.by_ref().take(count) {
+                stream.write_all(b"HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n").unwrap();
+            }
+            ends_of_requests.next();
+        }
+    }
+
+    /// Sends two requests. Returns whether each got a response, and the weight that they have spent.
+    fn send_twice(responses: &'static [usize]) -> ([bool; 2], u32) {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let host = listener.local_addr().unwrap().to_string();
+        std::thread::spawn(move || serve(&listener, responses));
+        let net = Net::new(&NetOptions::default()).unwrap();
+        let mut client =
+            RestClient::new(net, BlockedHosts::default(), HttpOptions::default(), &Binance::spot());
+        // No new window may begin during the test.
+        client.limits.weight_window_ns = u64::MAX / 2;
+        let remaining = || client.with_weights(&host, |weights| weights.own.remaining(now_ns()));
+        let before = remaining();
+        let url = format!("http://{host}/");
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
+        let succeeded = [(); 2].map(|()| runtime.block_on(client.get(&url, WEIGHT)).is_ok());
+        (succeeded, before - remaining())
+    }
+
+    #[test]
+    fn a_request_is_repeated_and_counted_again_if_a_reused_connection_fails() {
+        assert_eq!(send_twice(&[1, 1]), ([true, true], 3 * WEIGHT));
+    }
+
+    #[test]
+    fn a_request_is_not_repeated_if_a_new_connection_fails() {
+        assert_eq!(send_twice(&[0, 1]), ([false, true], 2 * WEIGHT));
     }
 }
