@@ -139,6 +139,8 @@ pub enum Cause {
     WrongBook { evidence: String },
     /// The venue has accepted the subscription, and has sent no snapshot in time.
     NoSnapshot,
+    /// The book was idle, so it is subscribed to again. Its next snapshot does not show that the stream works.
+    Resubscribed,
 }
 
 /// A diagnostic about one source, or about the whole connection.
@@ -174,6 +176,11 @@ pub enum Note<'a> {
     /// No update has arrived for `seconds`; `found` is the result of the idle check.
     #[error("silent for {seconds} s, and {found}")]
     Silent { seconds: u64, found: &'a str },
+    /// A book has come whose symbol was not subscribed to.
+    #[error(
+        "the venue sends the book of {symbol:?} unasked: if that is a new name, follow it instead of the old one"
+    )]
+    Renamed { symbol: &'a str },
     /// A new connection is about to replace this one.
     #[error("a new connection is opened: {reason}")]
     Renewing { reason: &'a str },

@@ -1,6 +1,6 @@
 //! The Bitget adapter: protocol v1 (recordings of 2022), v2, and v3 (unified account).
 //!
-//! The channel `books` sends a snapshot and then updates; the numbered channels send only snapshots. An
+//! The channels `books` and `books50` send a snapshot and then updates; the others send only snapshots. An
 //! update names its predecessor: `pseq` is the previous `seq`, and 0 restarts the sequence. The first update
 //! may overlap its snapshot. Without `pseq` (v2 spot), `seq` must increase. Bitget removed the checksum in
 //! May 2026. It is verified whenever it is present and not 0; in v1 it is the only way to detect a gap.
@@ -278,7 +278,7 @@ impl Venue for Bitget {
     }
 
     fn has_only_snapshots(&self) -> bool {
-        self.channel != Channel::Books
+        !matches!(self.channel, Channel::Books | Channel::Books50)
     }
 
     fn keep_alive(&self) -> KeepAlive {

@@ -39,6 +39,7 @@ pub use sync::CHECKSUM_LEVELS;
 const REJECTED_RETRY_NS: u64 = 600 * SECOND_NS;
 const RATE_LIMITED: &str = "waits for request weight: lower feed.levels_max, or drop books";
 const UNREADABLE: &str = "a message could not be read";
+const RENAMED: &str = "the venue may have renamed the symbol";
 /// Bitget accepts a subscription to a symbol that it has renamed, and then sends nothing.
 const NO_SNAPSHOT: &str = "no snapshot came: check the symbol's name at the venue";
 /// The maximum number of sources in one session.
@@ -50,6 +51,8 @@ pub struct Session {
     connection: Connection,
     sources: Vec<Source>,
     by_symbol: FxHashMap<Symbol, usize>,
+    /// The symbols whose books have come without a subscription. There is at most one for each source.
+    new_names: Vec<Symbol>,
     next_source: u32,
     parsed: ParsedMessage,
     changes: Vec<LevelChange>,
@@ -68,6 +71,7 @@ impl Session {
             connection: Connection::new(venue, options),
             sources: Vec::new(),
             by_symbol: FxHashMap::default(),
+            new_names: Vec::new(),
             next_source: first_source,
             parsed: ParsedMessage::default(),
             changes: Vec::new(),
@@ -156,7 +160,7 @@ impl Session {
                 let rejected = self.connection.rejected;
                 self.text(now, bytes, sink);
                 if self.connection.rejected > rejected && self.connection.options.is_traded {
-                    self.mark_stale(now, sink);
+                    self.mark_stale(now, UNREADABLE, sink);
                 }
                 self.connection.review_lateness(&mut self.sources, now, sink);
             }
@@ -285,9 +289,10 @@ impl Session {
         }
     }
 
-    fn mark_stale<S: Sink>(&mut self, now: u64, sink: &mut S) {
+    /// Each synced book may have missed an update. It is stale until its next one, and is resynchronized if none comes soon.
+    fn mark_stale<S: Sink>(&mut self, now: u64, reason: &str, sink: &mut S) {
         for source in self.sources.iter_mut().filter(|it| it.state == FeedState::Synced) {
-            set_state(source, FeedState::Stale, UNREADABLE, sink);
+            set_state(source, FeedState::Stale, reason, sink);
             source.suspect_until = Some(now.saturating_add(self.connection.options.retry_first_ns));
         }
     }
@@ -296,7 +301,8 @@ impl Session {
         let connection = &mut self.connection;
         for source in &mut self.sources {
             if source.suspect_until.is_some_and(|context| context <= now) {
-                connection.resync(source, now, UNREADABLE, sink);
+                let reason = source.reason;
+                connection.resync(source, now, reason.as_str(), sink);
             }
             if source.snapshot_due.take_if(|context| *context <= now).is_some()
                 && matches!(source.state, FeedState::Buffering | FeedState::Resyncing)
@@ -365,7 +371,12 @@ impl Session {
                 return self.connection.force_renewal("the venue shuts its server down");
             }
         };
-        let Some(index) = self.source_index(now, symbol, sink) else { return };
+        let Some(index) = self.source_index(now, symbol, sink) else {
+            if matches!(item, Item::Depth(_)) {
+                self.suspect_rename(now, *symbol, sink);
+            }
+            return;
+        };
         let is_late = self.connection.measure((&mut self.sources, index), item, now, sink);
         let Some(source) = self.sources.get_mut(index) else { return };
         source.counts.messages += 1;
@@ -397,6 +408,17 @@ impl Session {
             Item::Quote(quote) => emit_quote(source, now, quote, sink),
             &Item::Mark(prices) => sink.mark(&Mark { source: source.id, prices, receive_ns: now }),
             _ => {}
+        }
+    }
+
+    /// Bitget goes on with the subscription of a renamed symbol under its new name, which does not show the old one.
+    fn suspect_rename<S: Sink>(&mut self, now: u64, new_name: Symbol, sink: &mut S) {
+        let is_new =
+            self.new_names.len() < self.sources.len() && !self.new_names.contains(&new_name);
+        if self.connection.options.detects_renames && is_new {
+            self.new_names.push(new_name);
+            sink.note(None, Note::Renamed { symbol: new_name.as_str() });
+            self.mark_stale(now, RENAMED, sink);
         }
     }
 

@@ -339,6 +339,37 @@ def test_a_snapshot_with_more_decimals_is_still_a_snapshot(binary, venue, tmp_pa
     assert status == 3 and "it was resynchronized after update" in line, line
 
 
+def test_a_wrong_book_of_books50_that_a_snapshot_repairs_never_passes(binary, venue, tmp_path):
+    def repair():
+        wait_for_start(venue)
+        [followed] = books_of(venue)
+        with venue.lock:
+            venue.asks[Decimal("100.20")] = "7"
+            venue.update_id += 1
+            venue.send_snapshot(followed, followed.channels[0])
+
+    options = ["--bitget-version=v3", "--bitget-channel=books50"]
+    with venue.trading():
+        status, [line], _ = check(binary, tmp_path, venue.urls, ["bitget"], repair, options)
+    assert status == 3 and "it was resynchronized after update" in line, line
+
+
+def test_a_channel_of_snapshots_that_stops_until_a_new_subscription_never_passes(binary, venue, tmp_path):
+    def stop_the_first_subscription():
+        wait_for_start(venue)
+        [followed] = books_of(venue)
+        [first] = followed.channels
+        with venue.lock:
+            venue.alter = lambda text: None if any(channel is first for channel in followed.channels) else text
+            venue.update({}, {"100.01": "7"})
+
+    # The feed subscribes again after 25 seconds without a message.
+    options = ["--bitget-channel=books5"]
+    with venue.trading():
+        status, [line], _ = check(binary, tmp_path, venue.urls, ["bitget"], stop_the_first_subscription, options, 28)
+    assert status in (1, 3) and "book right" not in line, line
+
+
 def test_an_error_that_mentions_a_checksum_does_not_make_a_book_wrong(binary, venue, tmp_path):
     venue.alter = lambda text: REJECTION.replace("trade", "books").replace("no such", "no checksum for")
     status, [line], _ = check(binary, tmp_path, venue.urls, ["bitget"])

@@ -226,7 +226,7 @@ class MockVenue:
                 request = {"args": []} if text == "ping" else json.loads(text)
                 socket.send("pong")
                 subscriber.trade_channels += [channel for channel in request["args"] if "trade" in channel.values()]
-                for channel in (it for it in request["args"] if {"books", "books5"} & {*it.values()}):
+                for channel in (it for it in request["args"] if {"books", "books5", "books50"} & {*it.values()}):
                     with self.lock:
                         subscriber.channels = [it for it in subscriber.channels if it != channel]
                         if request["op"] == "subscribe":

@@ -36,6 +36,8 @@ pub(super) struct BookComparison {
     /// The followed book as of its last message.
     followed: Option<KeptBook>,
     is_loading_snapshot: bool,
+    /// The followed feed has asked for a snapshot of its idle book, which has not come yet.
+    pub(super) is_resubscribed: bool,
     /// The updates that reset the followed book only to widen its scales, until they are applied.
     pub(super) widening_updates: BTreeSet<u64>,
     /// The first update of the followed book that a snapshot of another update has replaced with other levels.
@@ -74,9 +76,10 @@ impl BookComparison {
             FeedEvent::FeedStatusChanged(status) if !status.reason.is_empty() => {
                 self.problem = Some(status.reason.as_str().to_owned());
             }
-            // A feed also asks for a snapshot of a synced book, if that gets no updates.
             FeedEvent::FeedBookReset(_) if role == Role::Followed => {
-                self.is_loading_snapshot = !has_book(source) || !venue.has_only_snapshots();
+                // On a channel of snapshots, those that the feed has not asked for are the updates.
+                let is_requested = std::mem::take(&mut self.is_resubscribed) || !has_book(source);
+                self.is_loading_snapshot = is_requested || !venue.has_only_snapshots();
             }
             FeedEvent::FeedBookCommitted(_) => {
                 let Some(book) = source.book().cloned() else { return };

@@ -84,6 +84,7 @@ impl Listener for CheckListener {
             _ if self.role == Role::Fresh => {}
             Cause::WiderScales { update } => _ = state.book.widening_updates.insert(update),
             Cause::NoSnapshot => state.usability.was_silent = true,
+            Cause::Resubscribed => state.book.is_resubscribed = true,
             Cause::TooManyDecimals => {}
         }
     }

@@ -9,7 +9,7 @@
 use super::connection::Connection;
 use super::status::set_state;
 use super::sync::SyncContext;
-use crate::adapter::{Action, Note, Sink};
+use crate::adapter::{Action, Cause, Note, Sink};
 use crate::book::Book;
 use crate::message::{Depth, Item, ParsedMessage};
 use crate::source::Source;
@@ -52,6 +52,7 @@ impl Connection {
                     return;
                 }
                 texts.into_iter().for_each(|text| sink.action(Action::Send { text }));
+                sink.cause(source.id, Cause::Resubscribed);
                 source.idle.is_suspected = true;
                 source.idle.check_soon(now, self.options.idle_times());
             }

@@ -20,6 +20,8 @@ pub struct SessionOptions {
     pub is_traded: bool,
     /// Whether a message for a symbol that was not configured adds a book for that symbol.
     pub adopts: bool,
+    /// Whether a streamed snapshot or update of such a symbol shows that the venue has renamed a configured one.
+    pub detects_renames: bool,
     /// Whether a snapshot that is offered while the book is synced is merged into it.
     pub merges_snapshots: bool,
     /// The idle times after which the connection is pinged, its books are marked stale, and it is considered
@@ -51,6 +53,7 @@ impl Default for SessionOptions {
             rejects_crossed: true,
             is_traded: false,
             adopts: false,
+            detects_renames: false,
             merges_snapshots: false,
             probe_ns: 10 * SECOND_NS,
             stale_ns: 25 * SECOND_NS,
@@ -74,6 +77,7 @@ impl SessionOptions {
         SessionOptions {
             delay_max_ns,
             refills: true,
+            detects_renames: true,
             probe_ns,
             stale_ns,
             dead_ns: 5 * stale_ns,

@@ -72,6 +72,39 @@ fn a_subscription_without_a_snapshot_is_down_until_one_comes() {
     assert_eq!(harness.state(), FeedState::Synced);
 }
 
+/// A synced live book, and an update of it under another name.
+fn book_and_renamed_update() -> (Harness, String) {
+    let venue = Bitget::new(Version::V3, Product::Spot, Channel::Books);
+    let live = SessionOptions::live(60 * super::SECOND);
+    let mut harness = Harness::new(venue, SessionOptions { known_levels_min: 0, ..live });
+    harness.text(bitget("snapshot", 0, 10, 0, "1@99/1@101"));
+    assert_eq!(harness.state(), FeedState::Synced);
+    (harness, bitget("update", 10, 11, 0, "2@99/").replace("BTCUSDT", "XBTUSDT"))
+}
+
+#[test]
+fn a_renamed_book_is_stale_at_once_and_then_down() {
+    let (mut harness, renamed) = book_and_renamed_update();
+    harness.text(&renamed);
+    assert_eq!(harness.state(), FeedState::Stale);
+    assert!(harness.last_note().contains("XBTUSDT"), "{}", harness.last_note());
+    harness.later(1);
+    assert_eq!(harness.state(), FeedState::Resyncing);
+    assert_eq!(harness.source().reason(), "the venue may have renamed the symbol");
+    harness.later(10);
+    assert_eq!(harness.state(), FeedState::Down);
+}
+
+#[test]
+fn a_book_beside_a_renamed_one_is_synced_from_its_next_update_on() {
+    let (mut harness, renamed) = book_and_renamed_update();
+    harness.text(&renamed);
+    harness.text(bitget("update", 10, 11, 0, "3@99/"));
+    harness.text(&renamed);
+    harness.later(2);
+    assert_eq!((harness.state(), harness.book().as_str()), (FeedState::Synced, "3@99/1@101"));
+}
+
 #[test]
 fn a_snapshot_is_cut_at_the_depth_that_it_declares() {
     let venue = Bitget::new(Version::V3, Product::Spot, Channel::Books);
