@@ -163,6 +163,10 @@ async fn handle_request(
     if matches!(peer.security, Security::Forbidden) {
         return Ok(tls_required());
     }
+    // hyper limits only the sum of the headers and the query.
+    if header_bytes(&request) > HEADERS_BYTES_MAX {
+        return Ok(headers_too_large());
+    }
     let path = request.uri().path();
     if path.starts_with(ADMIN) {
         fairness.activity().record_admin_request();
@@ -223,8 +227,16 @@ fn thread_of(path: &str) -> Thread {
 }
 
 fn tls_required() -> Response {
-    let error = ApiError::new(-1000, "This server requires TLS: use https:// or wss://.");
-    let mut response = error_response(StatusCode::FORBIDDEN, &error);
+    closing_error(StatusCode::FORBIDDEN, "This server requires TLS: use https:// or wss://.")
+}
+
+fn headers_too_large() -> Response {
+    let text = "The headers of a request may have at most 32 KiB.";
+    closing_error(StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE, text)
+}
+
+fn closing_error(status: StatusCode, text: &'static str) -> Response {
+    let mut response = error_response(status, &ApiError::new(-1000, text));
     response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
     response
 }
@@ -232,9 +244,12 @@ fn tls_required() -> Response {
 /// Estimates the size of a request's head, assuming the usual formatting.
 fn head_bytes(request: &hyper::Request<Incoming>) -> usize {
     let target = request.uri().path_and_query().map_or(1, |target| target.as_str().len());
-    let headers = request.headers().iter().map(|(name, value)| name.as_str().len() + value.len());
-    let headers: usize = headers.map(|length| length + ": \r\n".len()).sum();
-    request.method().as_str().len() + target + headers + "  HTTP/1.1\r\n\r\n".len()
+    request.method().as_str().len() + target + header_bytes(request) + "  HTTP/1.1\r\n\r\n".len()
+}
+
+fn header_bytes(request: &hyper::Request<Incoming>) -> usize {
+    let headers = request.headers().iter();
+    headers.map(|(name, value)| name.as_str().len() + value.len() + ": \r\n".len()).sum()
 }
 
 pub(crate) async fn healthy() -> Response {

@@ -276,6 +276,11 @@ fn too_large(fixture: &mut Fixture) {
     let _ = stream.get_mut().write_all(request.as_bytes());
     let reply = read_head(&mut stream).unwrap();
     assert!(matches!(reply.status, 400 | 414 | 431), "{}", reply.status);
+    for (length, status) in [(32_000, 200), (33_000, 431)] {
+        let header = [("X-Padding", &large[..length])];
+        let reply = Http::new(&fixture.server.http).request("GET", "/api/v3/ping", &header, "");
+        assert_eq!(reply.status, status, "{length} bytes of headers");
+    }
     // The next request works normally.
     fixture.trader.get("/api/v3/account", &[]);
 }
