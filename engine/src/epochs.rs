@@ -6,10 +6,12 @@ use protocol::epoch::{
     Epochs, Fence, Fenced, PROMOTIONS_MAX, Promote, Promoted, PromotionCause, id_gap_in,
 };
 use protocol::event::RulesSet;
-use protocol::rules::RULES_EPOCHS;
+use protocol::rules::{RULES_EPOCHS, RULES_FURTHER_IDS};
 
 use crate::engine::{CheckResult, Engine, require};
 use crate::event_buffer::EventBuffer;
+
+const FURTHER_IDS_PER_UNIT: u64 = 10_000;
 
 impl Engine {
     pub fn epochs(&self) -> &Epochs {
@@ -67,11 +69,13 @@ impl Engine {
     ) -> CheckResult {
         require(self.epochs.fence.is_none(), RejectReason::Fenced)?;
         let epoch = self.epochs.current();
+        let units = if self.rules >= RULES_FURTHER_IDS { skip.envelope.request } else { 0 };
+        let further_ids = u64::from(units) * FURTHER_IDS_PER_UNIT;
         let promoted = Promoted {
             sequence: self.sequence,
             epoch,
             complete_until: skip.complete_until,
-            id_gap: id_gap_in(epoch),
+            id_gap: id_gap_in(epoch) + further_ids,
         };
         self.add_promotion(promoted, out);
         Ok(())

@@ -117,6 +117,10 @@ pub const RULES_LIMIT_COVERS: u32 = 23;
 /// (docs/internals/rules-short-sales.md §57).
 pub const RULES_TRIGGERED_STOPS_STAY: u32 = 23;
 
+/// From this version on, `SkipAllIds` skips further ids for each unit of its envelope's `request`
+/// (docs/internals/rules-venue.md §34).
+pub const RULES_FURTHER_IDS: u32 = 23;
+
 /// The highest order id that an operator can skip to. It leaves room below 2^63, where SQL and SBE end.
 pub const SKIPPED_ORDER_ID_MAX: u64 = 9_000_000_000_000_000_000;
 

@@ -469,7 +469,7 @@ impl Model {
             Command::DefineAsset(command) => self.define_asset(command),
             Command::Fence(command) => self.fence(command),
             Command::Promote(command) => self.promote(command),
-            Command::SkipAllIds(command) => self.skip_all_ids(command.complete_until),
+            Command::SkipAllIds(command) => self.skip_all_ids(command),
             Command::SkipCommand(_) => Ok(()),
             Command::SkippedCommand(_) => Err(RejectReason::Skipped),
             Command::SetMirror(_)

@@ -59,6 +59,10 @@ impl CommandFormatter<'_> {
             Command::Fence(fence) => {
                 write!(out, "fence epoch {} for {}", fence.epoch, fence.successor)
             }
+            Command::SkipAllIds(skip) if skip.envelope.request != 0 => {
+                let request = skip.envelope.request;
+                write!(out, "skip_all_ids until {} request={request}", skip.complete_until)
+            }
             Command::SkipAllIds(skip) => write!(out, "skip_all_ids until {}", skip.complete_until),
             Command::Promote(promote) => {
                 write!(out, "promote {} epoch {}", promote.cause, promote.epoch)?;

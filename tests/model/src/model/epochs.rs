@@ -50,7 +50,7 @@ impl Model {
         Ok(())
     }
 
-    pub(super) fn skip_all_ids(&mut self, complete_until: protocol::Stamp) -> CheckResult {
+    pub(super) fn skip_all_ids(&mut self, skip: &protocol::command::SkipAllIds) -> CheckResult {
         if self.rules < 22 {
             return Err(RejectReason::UnknownRules);
         }
@@ -61,8 +61,10 @@ impl Model {
         self.skip_ids(Promoted {
             sequence: Sequence(self.sequence),
             epoch,
-            complete_until,
-            id_gap: 1_000_000_000_000 + epoch % 1_000 * 1_000_000_000,
+            complete_until: skip.complete_until,
+            id_gap: 1_000_000_000_000
+                + epoch % 1_000 * 1_000_000_000
+                + if self.rules < 23 { 0 } else { u64::from(skip.envelope.request) * 10_000 },
         });
         Ok(())
     }
