@@ -16,6 +16,8 @@ pub(crate) struct Flags {
     pub(crate) halted_at: AtomicU64,
     /// An operator has decided to skip that command.
     pub(crate) is_skip_requested: AtomicBool,
+    /// Only the commands of the venue's set-up enter the log.
+    pub(crate) is_set_up_exclusive: AtomicBool,
     /// The log cannot be replayed from the newest snapshot, so the live engine has to write the next one.
     pub(crate) needs_live_snapshot: AtomicBool,
     /// It has told its clients to move.

@@ -524,7 +524,8 @@ impl Replication for Cluster {
         }
         if !self.is_leader() {
             let leader = self.raw.raft.leader_id;
-            if !self.is_member_linked(leader) {
+            // Another leader would put these commands among those of the other slots.
+            if !self.is_member_linked(leader) || self.proposal_queues.exclusive.is_some() {
                 return Err(ProposeError::NoLeader);
             }
             self.forward(node_of(leader), records);
@@ -587,6 +588,10 @@ impl Replication for Cluster {
 
     fn set_election_timeout(&mut self, timeout: u64) {
         self.election.timeout.given_ns = timeout;
+    }
+
+    fn set_exclusive_slot(&mut self, slot: Option<u8>) {
+        self.proposal_queues.exclusive = slot.map(|slot| (self.node, slot));
     }
 
     fn enable_id_skips(&mut self) {

@@ -206,6 +206,9 @@ pub trait Replication: Send {
     /// trades would get ids that were given out before.
     fn hold_time_until_skip(&mut self) {}
 
+    /// While a slot is set, a leader lets the commands of all other slots and nodes wait, and a follower takes none.
+    fn set_exclusive_slot(&mut self, _slot: Option<u8>) {}
+
     /// Lets a cluster propose `SkipAllIds` after all voters have lost state. Call it if the rules have that command.
     fn enable_id_skips(&mut self) {}
 

@@ -63,11 +63,13 @@ pub(crate) struct ProposalQueues {
     bytes_max: usize,
     /// The slot that is taken from first next time, so that none starves the others.
     first: usize,
+    /// The only node and slot that is taken from.
+    pub(crate) exclusive: Option<(NodeId, u8)>,
 }
 
 impl ProposalQueues {
     pub(crate) fn new(bytes_max: usize) -> ProposalQueues {
-        ProposalQueues { slots: BTreeMap::new(), bytes_max, first: 0 }
+        ProposalQueues { slots: BTreeMap::new(), bytes_max, first: 0, exclusive: None }
     }
 
     pub(crate) fn is_empty(&self) -> bool {
@@ -109,7 +111,10 @@ impl ProposalQueues {
         self.first = first + 1;
         let order = (first..slots).chain(0..first);
         for at in order {
-            let Some(queue) = self.slots.values_mut().nth(at) else { continue };
+            let Some((&(node, slot), queue)) = self.slots.iter_mut().nth(at) else { continue };
+            if self.exclusive.is_some_and(|exclusive| exclusive != (NodeId(node.into()), slot)) {
+                continue;
+            }
             while let Some(next) = queue.waiting.front().copied() {
                 if batch.len() + next.length > bytes_max {
                     return count;
@@ -175,6 +180,17 @@ mod tests {
         queues.offer(NodeId(2), &records(2, 1, &[5, 6]));
         queues.offer(NodeId(2), &records(2, 0, &[0]));
         assert_eq!(numbers(&mut queues), [(2, 0)]);
+    }
+
+    #[test]
+    fn the_other_slots_wait_while_one_is_exclusive() {
+        let mut queues = ProposalQueues::new(ROOM);
+        queues.exclusive = Some((NodeId(1), 1));
+        queues.offer(NodeId(2), &records(2, 1, &[5]));
+        queues.offer(NodeId(1), &records(1, 1, &[8]));
+        assert_eq!(numbers(&mut queues), [(1, 8)]);
+        queues.exclusive = None;
+        assert_eq!(numbers(&mut queues), [(2, 5)]);
     }
 
     #[test]

@@ -60,6 +60,8 @@ pub struct Sequencer {
     count_max: usize,
     /// The ring that is polled first next time, so that none starves the others.
     first: usize,
+    /// Only the ring that was attached first is polled.
+    is_exclusive: bool,
 }
 
 impl Sequencer {
@@ -67,7 +69,7 @@ impl Sequencer {
     pub fn new(payload_length_max: usize) -> Sequencer {
         let count_max = (payload_length_max / RECORD_LENGTH_MAX).max(1);
         let batch = Vec::with_capacity(count_max * RECORD_LENGTH_MAX);
-        Sequencer { inputs: Vec::new(), batch, count: 0, count_max, first: 0 }
+        Sequencer { inputs: Vec::new(), batch, count: 0, count_max, first: 0, is_exclusive: false }
     }
 
     /// Adds a producer's ring.
@@ -81,6 +83,16 @@ impl Sequencer {
         self.inputs.truncate(self.inputs.len().saturating_sub(rings));
     }
 
+    /// While this is on, the commands of all rings but the first one wait there.
+    pub fn set_exclusive(&mut self, is_exclusive: bool) {
+        self.is_exclusive = is_exclusive;
+    }
+
+    /// The number of rings that are polled.
+    fn polled_rings(&self) -> usize {
+        if self.is_exclusive { self.inputs.len().min(1) } else { self.inputs.len() }
+    }
+
     /// Returns the next batch to propose: the previous one if it was not proposed, or else what the rings hold.
     pub fn collect(&mut self) -> Result<Option<Batch<'_>>, store::Error> {
         if self.count == 0 {
@@ -91,7 +103,7 @@ impl Sequencer {
     }
 
     fn poll_rings(&mut self) -> Result<(), store::Error> {
-        let rings = self.inputs.len();
+        let rings = self.polled_rings();
         for at in 0..rings {
             let room = self.count_max - self.count as usize;
             let input = &mut self.inputs[(self.first + at) % rings];
@@ -112,7 +124,8 @@ impl Sequencer {
 
     /// Is there anything to collect?
     pub fn has_work(&self) -> bool {
-        self.count > 0 || self.inputs.iter().any(|input| input.consumer.has_work())
+        let polled = &self.inputs[..self.polled_rings()];
+        self.count > 0 || polled.iter().any(|input| input.consumer.has_work())
     }
 
     /// Whether any proposed command is not released yet.

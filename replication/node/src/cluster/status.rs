@@ -107,14 +107,25 @@ impl ClusterStatus {
 
     /// Whether all members of the cluster have reported the same configuration of the venue.
     pub(crate) fn is_same_venue(&self) -> bool {
-        let (view, others) = (self.view(), self.others());
-        let is_same = |it: &MemberStatus| {
-            it.node == view.own
-                || it.is_linked
-                    && others.get(&it.node).is_some_and(|it| it.venue == self.venue())
-                    && view.statuses.get(&it.node).is_none_or(|it| it.secrets == self.secrets())
+        let view = self.view();
+        let is_present = |member: &MemberStatus| member.node == view.own || member.is_linked;
+        view.members.iter().all(is_present) && self.has_venue_of_linked_members(&view)
+    }
+
+    /// The same, without the members that are down.
+    pub(crate) fn is_same_venue_where_linked(&self) -> bool {
+        self.has_venue_of_linked_members(&self.view())
+    }
+
+    fn has_venue_of_linked_members(&self, view: &ClusterView) -> bool {
+        let others = self.others();
+        let is_same = |member: &MemberStatus| {
+            let status = view.statuses.get(&member.node);
+            others.get(&member.node).is_some_and(|health| health.venue == self.venue())
+                && status.is_none_or(|status| status.secrets == self.secrets())
         };
-        view.members.iter().all(is_same)
+        let members = view.members.iter();
+        members.filter(|member| member.node != view.own && member.is_linked).all(is_same)
     }
 
     /// Starts a read index request, and returns its id.

@@ -33,7 +33,28 @@ pub struct NodeHandle {
     pub(super) fused: Weak<FusedStages>,
 }
 
+/// See [`NodeHandle::hold_other_commands`].
+#[must_use]
+pub struct HeldCommands<'a>(&'a NodeHandle);
+
+impl Drop for HeldCommands<'_> {
+    fn drop(&mut self) {
+        self.0.flags.is_set_up_exclusive.store(false, Ordering::Release);
+        self.0.waker.wake();
+    }
+}
+
 impl NodeHandle {
+    /// Until the result is dropped, only ticks and the commands of [`crate::venue::SLOT`] enter the log. The
+    /// others wait, and none is lost. That slot must be the first that was attached.
+    ///
+    /// Once a later command of that slot is committed, no other producer's command follows it. A node that does not
+    /// lead proposes nothing meanwhile.
+    pub fn hold_other_commands(&self) -> HeldCommands<'_> {
+        self.flags.is_set_up_exclusive.store(true, Ordering::Release);
+        HeldCommands(self)
+    }
+
     /// `None` on a system whose threads have no ids.
     pub fn engine_thread(&self) -> Option<EngineThread> {
         let own = self.engine_thread?;
@@ -82,6 +103,11 @@ impl NodeHandle {
     /// Whether all nodes have reported the same configuration of the venue.
     pub fn is_same_venue(&self) -> bool {
         self.cluster_status.as_deref().is_none_or(ClusterStatus::is_same_venue)
+    }
+
+    /// The same, without the nodes that are down.
+    pub fn is_same_venue_where_linked(&self) -> bool {
+        self.cluster_status.as_deref().is_none_or(ClusterStatus::is_same_venue_where_linked)
     }
 
     /// Records the state hash after that command, for comparison with the other nodes.

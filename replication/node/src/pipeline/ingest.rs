@@ -25,6 +25,7 @@ use crate::cluster::outgoing_snapshot::SnapshotSource;
 use crate::cluster::status::ClusterStatus;
 use crate::cluster::status_publisher::StatusPublisher;
 use crate::flags::Flags;
+use crate::venue;
 
 /// The most batches to propose before they are written.
 const BATCHES_PER_POLL_MAX: usize = 16;
@@ -61,6 +62,8 @@ pub struct Ingest {
     is_stalled: bool,
     /// The collected batch is held back until there is a leader, or room for it.
     is_held_back: bool,
+    /// Only the commands of the venue's set-up are proposed.
+    is_set_up_exclusive: bool,
     /// Records stage times. `None` if latency is not measured.
     times: Option<IngestTimes>,
 }
@@ -105,6 +108,7 @@ impl Ingest {
             unreadable: 0,
             is_stalled: false,
             is_held_back: false,
+            is_set_up_exclusive: false,
             times: None,
         }
     }
@@ -191,12 +195,15 @@ impl Ingest {
                 self.propose_skip(now.monotonic)?;
             }
             for _ in 0..self.batches_max() {
+                self.follow_exclusive_request();
                 if !self.propose()? {
                     break;
                 }
                 proposed = true;
             }
         }
+        // The last batch may have a command that was sent after the request. No forwarded one may follow it.
+        self.follow_exclusive_request();
         if let Some(times) = &mut self.times {
             times.sequenced(&self.replication.status(), now.monotonic);
         }
@@ -222,6 +229,16 @@ impl Ingest {
         self.report_clock();
         self.report_unreadable();
         Ok(proposed)
+    }
+
+    /// See [`crate::NodeHandle::hold_other_commands`].
+    fn follow_exclusive_request(&mut self) {
+        let is_requested = self.flags.is_set_up_exclusive.load(Ordering::Acquire);
+        if is_requested != self.is_set_up_exclusive {
+            self.is_set_up_exclusive = is_requested;
+            self.sequencer.set_exclusive(is_requested);
+            self.replication.set_exclusive_slot(is_requested.then_some(venue::SLOT));
+        }
     }
 
     fn batches_max(&self) -> usize {
@@ -274,6 +291,7 @@ impl Ingest {
     pub(crate) fn has_work(&self) -> bool {
         let waits_for_others = self.is_held_back && self.links.is_some();
         self.sequencer.has_work() && !waits_for_others
+            || self.flags.is_set_up_exclusive.load(Ordering::Acquire) != self.is_set_up_exclusive
             || self.flags.site.has_work() && !self.is_stalled
             || self.external_rings.as_ref().is_some_and(ExternalRings::has_new)
     }
