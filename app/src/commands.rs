@@ -12,6 +12,7 @@ use demo_flags::generated::is_generated;
 use exchange::arguments::Settings;
 use exchange::next_start::plan_next_start;
 use exchange::settings::{flags_of, load, node_options, threads};
+use exchange::start::restored;
 use gateway_core::exchange_info;
 use marketdata::names::Pair;
 use node::offline::Folder;
@@ -82,6 +83,7 @@ pub fn begin_cluster(settings: &Settings) -> Result<()> {
     }
     node::leave_standby_role(&options.data)?;
     node::renumber(&options.data, cluster.node.into())?;
+    restored::skip_ids_before_cluster(&options)?;
     let had_key = Sealer::open(&options.data)?.is_some();
     node::ignore_in_git(&options.data);
     Sealer::open_or_create(&options.data)?;
@@ -116,10 +118,7 @@ fn plan_text(settings: &Settings) -> Result<String> {
         settings.config.is_some(),
         "name the file to plan with --config FILE; that of `serve --stocks` is stocks.toml"
     );
-    Ok(match plan_next_start(&load(settings)?)? {
-        (proposed, None) => proposed.to_string(),
-        (proposed, Some(kept)) => proposed.text_with_differences(&kept),
-    })
+    Ok(plan_next_start(&load(settings)?)?.to_string())
 }
 
 /// `instruments import`. Returns false if a symbol was rejected.

@@ -6,6 +6,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
+use exchange::start::restored;
 use history::{Target, sqlite};
 use inspect::point_in_time::{PointInTime, utc};
 use live_feed::known_sources::KnownSources;
@@ -46,6 +47,11 @@ pub fn fork(data: &Path, at: Option<PointInTime>, into: &Path, out: &mut dyn Wri
 
 /// `outcry backup`: a complete copy with the same identity.
 pub fn backup(data: &Path, to: &Path, out: &mut dyn Write) -> Result<()> {
+    copy_whole(data, to, out)?;
+    Ok(writeln!(out, "it has the API keys and secrets, so git ignores its files")?)
+}
+
+fn copy_whole(data: &Path, to: &Path, out: &mut dyn Write) -> Result<()> {
     let folder = Folder::open(data)?;
     let all = CopyRange { needs_history: true, ..CopyRange::up_to(u64::MAX) };
     // Before the copy, which ends with what the node has by then.
@@ -53,6 +59,7 @@ pub fn backup(data: &Path, to: &Path, out: &mut dyn Write) -> Result<()> {
         warn!("{error:#}");
     }
     let sequence = node::copy(&folder, data, all, to, folder.node.identity.cluster, |copy| {
+        restored::mark(copy, Stamp(folder.last_tail(LogKind::Commands)?.stamp))?;
         inspect::fault_hits::copy(data, copy)?;
         tls::copy_local_ca(data, copy)?;
         KnownSources::copy(data, copy)?;
@@ -62,8 +69,7 @@ pub fn backup(data: &Path, to: &Path, out: &mut dyn Write) -> Result<()> {
     set_aside_unmatched_database(&copy, to)?;
     write_extent(&folder, to, sequence, out)?;
     let stamp = Stamp(copy.last_tail(LogKind::Commands)?.stamp);
-    writeln!(out, "its last command is from {}", utc(stamp))?;
-    Ok(writeln!(out, "it has the API keys and secrets, so git ignores its files")?)
+    Ok(writeln!(out, "its last command is from {}", utc(stamp))?)
 }
 
 /// Copies `report.db`. One that cannot be copied stops the backup only if the log cannot replace it.
@@ -141,7 +147,13 @@ pub fn restore(from: &Path, to: &Path, out: &mut dyn Write) -> Result<()> {
         "cannot restore {}: name a folder that `outcry backup` has made",
         from.display()
     );
-    backup(from, to, out).with_context(|| format!("cannot restore {}", from.display()))
+    copy_whole(from, to, out).with_context(|| format!("cannot restore {}", from.display()))?;
+    writeln!(out, "its ids skip ahead at the first start, so that none is used twice")?;
+    Ok(writeln!(
+        out,
+        "keys and permissions that were revoked since the backup are valid again: repeat those revocations before \
+         clients can reach it"
+    )?)
 }
 
 /// `outcry unarchive`: extends the logs back to the beginning of their archive.

@@ -5,14 +5,12 @@ use std::path::Path;
 
 use anyhow::{Context, Result};
 use node::offline::{Commands, Folder};
+use node::venue;
 use protocol::Command;
 use store::segment::{self, LogKind};
 use tracing::warn;
 
 use super::item::Item;
-
-/// The slot from which start-up proposes the configuration.
-pub const START_SLOT: u8 = 0;
 
 impl Item {
     fn set_by(command: &Command) -> Option<Item> {
@@ -61,7 +59,7 @@ fn set_last_by_admin(folder: &Folder) -> Result<BTreeSet<u64>> {
     while commands.next_frame(|input| {
         if let Some(item) = Item::set_by(input.command) {
             match input.command.envelope().origin.slot {
-                START_SLOT => items.remove(&item.id()),
+                venue::SLOT => items.remove(&item.id()),
                 _ => items.insert(item.id()),
             };
         }

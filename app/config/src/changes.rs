@@ -4,6 +4,8 @@
 //! every field as the file last had it. A field whose checksum is the same keeps its value, whoever has set it.
 //! The record also says whether the item came from the file, so that [`crate::Deletions`] can end it.
 
+mod revocations;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
@@ -33,6 +35,11 @@ use super::{Account, Config, Instrument, Key, Material, Risk};
 const COMPLETE: u64 = 0;
 /// The same for the items that came with version 5 of the rules.
 const COMPLETE_VERSION_5: u64 = 1;
+
+/// The places of fields in the record of a key.
+const KEY_IS_ADDED: usize = 0;
+const KEY_PERMISSIONS: usize = 2;
+const KEY_MATERIAL: usize = 3;
 
 /// Compares configurations with what was applied before.
 pub struct Changes<'a> {
@@ -83,7 +90,7 @@ impl<'a> Changes<'a> {
         for item in items.into_iter().filter(|item| item.is_only_configured()) {
             self.stated.insert(item.id());
             if self.of_file.contains(&item.id()) {
-                self.record(item, &[]);
+                self.record(item, &[])?;
             }
         }
         let mut config = config.clone();
@@ -132,6 +139,11 @@ impl<'a> Changes<'a> {
     pub fn into_records(mut self) -> Vec<Command> {
         if self.has_exchange_file {
             self.give_up_missing_items();
+        }
+        for (id, record) in &self.state.configuration {
+            if Provenance::of(record) == Provenance::Waiting {
+                self.records.entry(*id).or_default();
+            }
         }
         let has_provenance = self.has_exchange_file || !self.is_before_upgrade();
         let complete = [
@@ -262,8 +274,11 @@ impl<'a> Changes<'a> {
             let is_same = current.is_none_or(|account| account.may_sell_short() == file);
             let item = Item::ShortSales(wanted.name);
             let [is_changed] = self.changed(item, [checksum(&[file.into()])], is_same)?;
-            wanted.short_sales = is_changed.then_some(file);
-            self.note_kept(item, !is_changed);
+            let held = current.map(|account| account.may_sell_short().into());
+            let is_applied =
+                is_changed && self.without_revoked(item, file.into(), held) == u8::from(file);
+            wanted.short_sales = is_applied.then_some(file);
+            self.note_kept(item, !is_applied);
         }
         let mut state = wanted.clone();
         if let Some(current) = self.state.accounts.get(&wanted.name) {
@@ -271,7 +286,14 @@ impl<'a> Changes<'a> {
             state.permissions = current.permissions & !account_permission::SHORT_SALES;
         }
         let restored = self.permissions_before_deletion(wanted).filter(|_| state.permissions == 0);
-        *wanted = self.merge(Item::Account(wanted.name), wanted.clone(), state)?;
+        let item = Item::Account(wanted.name);
+        let listed = wanted.permissions;
+        let held = state.permissions;
+        *wanted = self.merge(item, wanted.clone(), state)?;
+        if wanted.permissions == listed {
+            wanted.permissions = self.without_revoked(item, listed, Some(held));
+            self.note_kept(item, wanted.permissions != listed);
+        }
         wanted.permissions = restored.unwrap_or(wanted.permissions);
         Ok(())
     }
@@ -313,7 +335,16 @@ impl<'a> Changes<'a> {
             Material::PublicKey(der) => der,
             Material::GeneratedSecret => unreachable!("the key has its secret"),
         };
-        let [of_material, of_sealer] = self.material_checksums(&wanted.key, material)?;
+        let [mut of_material, of_sealer] = self.material_checksums(&wanted.key, material)?;
+        let current = current.map(|it| self.as_configured(wanted, file, it));
+        let held = current.as_ref().map(|(_, settings)| settings);
+        let held_permissions = held.map(|settings| settings.permissions);
+        let is_revoked = self.is_material_revoked(item, of_material)
+            && held.is_none_or(|settings| settings.material != file.material);
+        if is_revoked && let Some(record) = self.state.configuration.get(&item.id()) {
+            // The key keeps the secret of a later file, and must still end with its lines.
+            of_material = record[KEY_MATERIAL];
+        }
         let checksums = [
             1,
             hash_bytes(wanted.account.as_bytes(), 0) as u32,
@@ -327,7 +358,6 @@ impl<'a> Changes<'a> {
                 hash_bytes(&file.fix_senders.join(b""), 0) as u32
             },
         ];
-        let current = current.map(|it| self.as_configured(wanted, file, it));
         let is_new =
             self.state.rules.is_none() || !self.state.accounts.contains_key(&wanted.account);
         let is_same = current
@@ -341,8 +371,8 @@ impl<'a> Changes<'a> {
             has_new_sealer,
             has_new_senders,
         ] = self.changed(item, checksums, is_same)?;
-        let has_new_material = is_added || material_differs && !has_new_sealer;
-        let merged = match current {
+        let has_new_material = !is_revoked && (is_added || material_differs && !has_new_sealer);
+        let mut merged = match current {
             // A key that was deleted may have leaked: it returns only with another secret.
             None => has_new_material.then(|| wanted.clone()),
             Some((account, mut settings)) => {
@@ -359,6 +389,11 @@ impl<'a> Changes<'a> {
                 Some(Key { account, settings: Some(settings), ..wanted.clone() })
             }
         };
+        if let Some(settings) = merged.as_mut().and_then(|key| key.settings.as_mut())
+            && settings.permissions == file.permissions
+        {
+            settings.permissions = self.without_revoked(item, file.permissions, held_permissions);
+        }
         self.note_kept(item, merged.as_ref() != Some(wanted));
         Ok(merged)
     }
@@ -422,7 +457,7 @@ impl<'a> Changes<'a> {
         is_same: bool,
     ) -> Result<[bool; N]> {
         self.stated.insert(item.id());
-        self.record(item, &fields);
+        self.record(item, &fields)?;
         Ok(match self.state.configuration.get(&item.id()) {
             _ if is_same => [true; N],
             Some(before) if Provenance::of(before) == Provenance::Ended => [true; N],
@@ -475,10 +510,12 @@ impl<'a> Changes<'a> {
         self.stated.contains(&item.id())
     }
 
-    fn record(&mut self, item: Item, checksums: &[u32]) {
+    fn record(&mut self, item: Item, checksums: &[u32]) -> Result<()> {
         let is_of_file = self.of_file.contains(&item.id());
         let provenance = if is_of_file { Provenance::File } else { Provenance::Other };
-        self.records.insert(item.id(), provenance.record(checksums));
+        let record = provenance.record(checksums);
+        self.records.insert(item.id(), record);
+        self.record_revocations(item, &record)
     }
 
     /// Leaves the record of an item as it is, although the file does not state the item.
@@ -487,11 +524,34 @@ impl<'a> Changes<'a> {
     }
 
     /// Records that an item has ended, unless the log has that already, or the demo states it in the file's place.
-    pub(super) fn record_end(&mut self, id: u64, fields: &[u32]) {
+    pub(super) fn record_end(&mut self, item: Item, fields: &[u32]) -> Result<()> {
+        let id = item.id();
         let provenance = self.state.configuration.get(&id).map(Provenance::of);
-        if provenance != Some(Provenance::Ended) && !self.stated.contains(&id) {
-            self.records.insert(id, Provenance::Ended.record(fields));
+        if provenance == Some(Provenance::Ended) || self.stated.contains(&id) {
+            return Ok(());
         }
+        self.records.insert(id, Provenance::Ended.record(fields));
+        self.record_revocations(item, &FieldChecksums::default())
+    }
+
+    /// Leaves the record of an item as it is, so that the next comparison finds its deletion or edit again.
+    pub(super) fn postpone(&mut self, item: Item) {
+        self.keep_record(item);
+        self.records.remove(&item.id());
+    }
+
+    /// Tells standbys and later leaders that the item's deletion or edit is agreed.
+    pub(super) fn record_waiting(&mut self, item: Item) {
+        self.records.insert(item.waiting_id(), Provenance::Waiting.record(&[]));
+    }
+
+    pub(super) fn is_recorded_as_waiting(&self, item: Item) -> bool {
+        let record = self.state.configuration.get(&item.waiting_id());
+        record.map(Provenance::of) == Some(Provenance::Waiting)
+    }
+
+    pub(super) fn is_of_file(&self, item: Item) -> bool {
+        self.of_file.contains(&item.id())
     }
 
     fn note_kept(&mut self, item: Item, is_kept: bool) {

@@ -2,15 +2,19 @@
 //!
 //! An item ends if the log shows that it came from the file, and neither the file nor the demo states it now. A value
 //! that the admin API has set since then stays. Where the log cannot show that the user means it, the start is refused.
+//! A deletion or an edit that would destroy orders, positions or loans waits.
 
+mod change;
 mod defaults;
 mod ending;
 mod in_use;
 mod names;
+mod waiting;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Result;
+use engine::Engine;
 use node::venue::VenueState;
 use protocol::command::{
     AccountName, FieldChecksums, RecordConfiguration, VenueLimits, account_permission,
@@ -25,8 +29,9 @@ use super::item::{Item, Provenance};
 use super::key::generated_key;
 use super::plan::PlanError;
 use super::source::{ConfigError, FileLocation, Source};
-use super::venue::listed;
+use super::venue::{Venue, listed};
 use super::{Changes, Config, rate_limits, venue_limits};
+use change::Waiting;
 use ending::Ending;
 pub use names::KeyText;
 use names::holder_of;
@@ -40,6 +45,11 @@ pub struct Deletions {
     /// The file's name, for messages.
     file: std::sync::Arc<str>,
     endings: BTreeMap<u64, (Item, Ending)>,
+    waiting: Vec<Waiting>,
+    /// The ids of the deleted items that wait, or are part of one that does.
+    postponed: BTreeSet<u64>,
+    /// Whether something goes ahead that a new order could make wait.
+    has_preventable_change: bool,
 }
 
 /// Why an item that nothing states would end.
@@ -55,10 +65,18 @@ enum Cause {
 
 impl Deletions {
     /// Finds the deletions, and records them in `changes`. Call it after [`Changes::of`] has seen the configuration
-    /// and the demo's.
+    /// and the demo's. `changed` is its result for the configuration, and loses the edits that wait.
     ///
-    /// Errors: the file seems to be another exchange's, a deletion needs a confirmation, or it would end a loan.
-    pub fn find(config: &Config, changes: &mut Changes<'_>, keys: KeyText) -> Result<Deletions> {
+    /// Only the `engine` of the state knows orders and positions. Without it, the log's record of what waits counts.
+    ///
+    /// Errors: the file seems to be another exchange's, or a deletion needs a confirmation.
+    pub fn find(
+        config: &Config,
+        changed: &mut Venue,
+        changes: &mut Changes<'_>,
+        engine: Option<&Engine>,
+        keys: KeyText,
+    ) -> Result<Deletions> {
         let state = changes.state();
         let Some(file) = config.exchange_file.clone().filter(|_| state.rules.is_some()) else {
             return Ok(Deletions::default());
@@ -73,9 +91,9 @@ impl Deletions {
         let mut finder =
             Finder { config, state, changes, generated, is_demo_folder, is_before_upgrade };
         finder.check_accounts(&file)?;
-        let mut deletions = Deletions { file, endings: BTreeMap::new() };
+        let mut deletions = Deletions { file, ..Deletions::default() };
         let unconfirmed = finder.collect(&mut deletions)?;
-        let mut refusals = deletions.loans_in_use(state);
+        let mut refusals = Vec::new();
         let plan_command = config.plan_command().unwrap_or_default();
         for item in finder.without_parts(unconfirmed)? {
             refusals.push(names::unconfirmed(&deletions.file, item, state, keys, &plan_command));
@@ -83,32 +101,31 @@ impl Deletions {
         if !refusals.is_empty() {
             return Err(PlanError(refusals).into());
         }
-        deletions.record(config, changes);
+        deletions.hold_back(changed, changes, engine);
+        deletions.record(config, changes)?;
         Ok(deletions)
     }
 
-    fn record(&self, config: &Config, changes: &mut Changes<'_>) {
-        // `remove = true` acts once, so that the admin API can set the item again.
-        config.venue.removed.ids().for_each(|id| changes.record_end(id, &[]));
-        for (id, (item, _)) in &self.endings {
-            match item {
-                Item::Instrument(symbol) => {
-                    let status = changes.state().instruments[symbol].status;
-                    changes.record_end(*id, &[status as u32]);
-                }
-                _ => changes.record_end(*id, &[]),
-            }
-        }
-        // An account's permissions may be the admin API's. They return with it, unless the file states others.
+    fn record(&self, config: &Config, changes: &mut Changes<'_>) -> Result<()> {
         let state = changes.state();
-        for (&name, account) in &state.accounts {
-            let item = Item::Account(name);
-            if self.ends(item) || config.venue.removed.contains(item) {
-                let of_file = state.configuration.get(&item.id()).map_or(0, |record| record[1]);
-                let permissions = account.permissions & account_permission::ALL;
-                changes.record_end(item.id(), &[permissions.into(), of_file]);
-            }
+        // `remove = true` acts once, so that the admin API can set the item again.
+        let removed = config.venue.removed.items();
+        let removed = removed.filter(|item| !self.postponed.contains(&item.id()));
+        for item in removed.chain(self.items()) {
+            let fields = match item {
+                Item::Instrument(symbol) if self.ends(item) => {
+                    vec![state.instruments[&symbol].status as u32]
+                }
+                // An account's permissions may be the admin API's. They return with it, unless the file states others.
+                Item::Account(name) if let Some(account) = state.accounts.get(&name) => {
+                    let of_file = state.configuration.get(&item.id()).map_or(0, |record| record[1]);
+                    vec![(account.permissions & account_permission::ALL).into(), of_file]
+                }
+                _ => Vec::new(),
+            };
+            changes.record_end(item, &fields)?;
         }
+        Ok(())
     }
 
     /// The records for a promotion. This site's file has never had these items, so its next start must not end them

@@ -67,6 +67,16 @@ impl Item {
         hash_bytes(name.as_bytes(), 0)
     }
 
+    /// The id of the record that marks its deletion or edit as waiting.
+    pub(super) fn waiting_id(self) -> u64 {
+        hash_bytes(format!("waiting\0{}", self.id()).as_bytes(), 0)
+    }
+
+    /// The id of the record of what the admin API has revoked while a field had this checksum.
+    pub(super) fn revocation_id(self, field: usize, checksum: u32) -> u64 {
+        hash_bytes(format!("revoked\0{}\0{field}\0{checksum}", self.id()).as_bytes(), 0)
+    }
+
     /// Whether builds before version 5 of the rules did not record it, because only the file could set it.
     pub(super) fn is_of_version_5(self) -> bool {
         matches!(self, Item::Instrument(_) | Item::Fees(..) | Item::BnbBurn(_))
@@ -104,6 +114,8 @@ pub(super) enum Provenance {
     Ended = 2,
     /// It came from the file of another site, and this site's file has never had it.
     OtherSite = 3,
+    /// Only for an [`Item::waiting_id`]: a cluster has agreed on the item's deletion or edit, which has an obstacle.
+    Waiting = 4,
 }
 
 impl Provenance {
@@ -112,6 +124,7 @@ impl Provenance {
             1 => Provenance::File,
             2 => Provenance::Ended,
             3 => Provenance::OtherSite,
+            4 => Provenance::Waiting,
             _ => Provenance::Other,
         }
     }

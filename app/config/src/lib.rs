@@ -46,7 +46,6 @@ mod venue_limits;
 #[cfg(test)]
 mod tests;
 
-pub use admin_changes::START_SLOT;
 pub use changes::Changes;
 pub use deletions::{Deletions, KeyText};
 pub use gateway_core::calendar::Schedule;

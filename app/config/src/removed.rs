@@ -11,15 +11,15 @@ use super::source::{ConfigError, Source};
 
 /// The items of such tables by their ids, each with the place of its table.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct Removed(BTreeMap<u64, Source>);
+pub(crate) struct Removed(BTreeMap<u64, (Item, Source)>);
 
 impl Removed {
     pub(crate) fn contains(&self, item: Item) -> bool {
         self.0.contains_key(&item.id())
     }
 
-    pub(crate) fn ids(&self) -> impl Iterator<Item = u64> {
-        self.0.keys().copied()
+    pub(crate) fn items(&self) -> impl Iterator<Item = Item> {
+        self.0.values().map(|(item, _)| *item)
     }
 
     /// Notes the tables of `[[key]]` that have `remove = true`, and returns the others.
@@ -32,7 +32,7 @@ impl Removed {
         for mut table in top.sections(key)? {
             if table.is_removed()? {
                 let items = items_of(key, &mut table)?;
-                self.0.extend(items.into_iter().map(|item| (item.id(), table.source())));
+                self.0.extend(items.into_iter().map(|item| (item.id(), (item, table.source()))));
             } else {
                 others.push(table);
             }
@@ -44,7 +44,7 @@ impl Removed {
     pub(crate) fn note(&mut self, table: &mut Section<'_, '_>, items: &[Item]) -> Result<bool> {
         let is_removed = table.is_removed()?;
         if is_removed {
-            self.0.extend(items.iter().map(|item| (item.id(), table.source())));
+            self.0.extend(items.iter().map(|item| (item.id(), (*item, table.source()))));
         }
         Ok(is_removed)
     }
@@ -52,7 +52,7 @@ impl Removed {
     /// Fails if another table of the file defines an item that one removes.
     pub(crate) fn check_against(&self, mut stated: impl Iterator<Item = Item>) -> Result<()> {
         match stated.find_map(|item| self.0.get(&item.id())) {
-            Some(source) => {
+            Some((_, source)) => {
                 let what =
                     "this table has `remove = true`, but the file also defines what it removes";
                 Err(ConfigError::new(source, what, "one of the two"))

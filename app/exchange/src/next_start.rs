@@ -1,5 +1,6 @@
 //! The changes that the next start would make to a data folder.
 
+use std::fmt;
 use std::path::Path;
 
 use anyhow::Result;
@@ -13,8 +14,29 @@ use node::offline::Folder;
 use node::seal::{Sealer, random_bytes};
 use node::venue::VenueState;
 
-/// Returns the changes of the next start, and those that it leaves out because of the admin API.
-pub fn plan_next_start(config: &Config) -> Result<(Plan, Option<Plan>)> {
+/// Prints as the output of `config plan`.
+pub struct NextStart {
+    pub proposed: Plan,
+    /// The changes that it leaves out because of the admin API.
+    kept: Option<Plan>,
+    /// One sentence for each obstacle.
+    waiting: Vec<String>,
+}
+
+impl fmt::Display for NextStart {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        for sentence in &self.waiting {
+            writeln!(f, "? {sentence}")?;
+        }
+        match &self.kept {
+            Some(kept) => f.write_str(&self.proposed.text_with_differences(kept)),
+            None if self.proposed.is_empty() && !self.waiting.is_empty() => Ok(()),
+            None => write!(f, "{}", self.proposed),
+        }
+    }
+}
+
+pub fn plan_next_start(config: &Config) -> Result<NextStart> {
     let data = &config.local.data_directory;
     let mut engine = engine_of(data)?;
     let state = VenueState::of(&engine);
@@ -30,9 +52,10 @@ pub fn plan_next_start(config: &Config) -> Result<(Plan, Option<Plan>)> {
         demo.venue = changes.returning_from(std::mem::take(&mut demo.venue));
         *demo = changes.of(demo)?;
     }
-    let deletions = Deletions::find(config, &mut changes, KeyText::Whole)?;
-    if deletions.may_destroy_orders() {
-        deletions.check_open_orders(&engine)?;
+    let deletions =
+        Deletions::find(config, &mut changed.venue, &mut changes, Some(&engine), KeyText::Whole)?;
+    if !is_cluster_node(config)? {
+        deletions.refuse_waiting()?;
     }
     deletions.apply(&mut changed.venue, demo.as_mut().map(|demo| &mut demo.venue), &state);
     let mut proposed = plan::unchecked(&changed, &state, &sealer)?;
@@ -43,11 +66,21 @@ pub fn plan_next_start(config: &Config) -> Result<(Plan, Option<Plan>)> {
     proposed.dry_run(&mut engine)?;
     proposed.steps.extend(price_models::steps(&config.venue, &deletions, &state, now));
     proposed.steps.extend(deletions.steps(&state, |_| true));
+    let waiting = deletions.waiting();
     if changes.kept() == 0 {
-        return Ok((proposed, None));
+        return Ok(NextStart { proposed, kept: None, waiting });
     }
-    let kept = plan::unchecked(config, &VenueState::of(&engine), &sealer)?;
-    Ok((proposed, Some(kept)))
+    let mut whole = config.clone();
+    deletions.leave_out_waiting(&mut whole.venue, &state);
+    let kept = plan::unchecked(&whole, &VenueState::of(&engine), &sealer)?;
+    Ok(NextStart { proposed, kept: Some(kept), waiting })
+}
+
+/// A node may get its number from a flag of `serve`, so the folder counts too.
+fn is_cluster_node(config: &Config) -> Result<bool> {
+    let data = &config.local.data_directory;
+    let has_joined = NodeFile::exists(data) && NodeFile::read(&store::Disk, data)?.in_cluster;
+    Ok(has_joined || config.local.cluster.node > 0)
 }
 
 /// The demo's configuration, if `serve --demo` has added its accounts to the configured ones. A demo cluster has them

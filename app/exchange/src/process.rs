@@ -10,7 +10,7 @@ use demo_flags::account::AccountFlags;
 use live_feed::generated_venues::GeneratedVenues;
 use live_feed::known_sources::KnownSources;
 use markets::contracts::MirroredContract;
-use node::is_event_log_damage;
+use node::{is_event_log_damage, with_advice_for_cluster};
 use protocol::InstrumentDefinition;
 use tracing::{info, warn};
 
@@ -100,7 +100,11 @@ fn keep_running(mut start: Startup<'_>, signals: &Signals) -> Result<()> {
                 Some(Restart::DamagedEvents)
             }
             // A gap fails the node's stages. Any other error ends the process.
-            Err(error) => Some(Restart::LogGap(error.downcast()?)),
+            Err(error) => match error.downcast() {
+                Ok(gap) => Some(Restart::LogGap(gap)),
+                Err(error) if start.is_single_node() => return Err(error),
+                Err(error) => return Err(with_advice_for_cluster(error)),
+            },
         };
         match restart {
             None => return Ok(()),

@@ -2,12 +2,10 @@
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 
 use anyhow::Result;
 use bus::{EventReader, Slot, Waker};
 use cli_support::Signals;
-use config::START_SLOT;
 use node::Node;
 use node::venue::{self, VenueState};
 use node_link::NodeLink;
@@ -15,7 +13,8 @@ use protocol::Command;
 use protocol::command::AccountName;
 
 use super::cluster::ViewLoader;
-use super::cluster::pending_changes::{PendingChanges, count_changes};
+use super::cluster::change_sender::ChangeSender;
+use super::cluster::pending_changes::PendingChanges;
 use super::cluster::standby::{self, UNJOINED_SLOT};
 use super::gateway::gateway_thread::{JoinedGateway, gateway_options};
 use super::gateway::port::{Port, during};
@@ -24,7 +23,7 @@ use super::run_state::Restart;
 use super::sources::Sources;
 use super::sources::mirroring::{JoinedMirrors, MirrorSlot};
 use super::start::Startup;
-use super::start::power_failure;
+use super::start::{power_failure, restored};
 use super::supervisor::Supervisor;
 use super::views::early::{EarlyViews, empty_models};
 
@@ -74,7 +73,7 @@ impl Producers {
             node.ingest.attach(consumer);
             anyhow::Ok(slot)
         };
-        let set_up = attach(START_SLOT)?;
+        let set_up = attach(venue::SLOT)?;
         let number = if is_standby { UNJOINED_SLOT } else { GATEWAY_SLOT };
         let gateway = start.has_gateway.then(|| attach(number)).transpose()?;
         let gateway = gateway.map(|slot| GatewaySlot { slot, early_views });
@@ -95,10 +94,10 @@ impl Producers {
         let pause = || pipeline.pause(signals);
         port.iter().for_each(|port| port.set_host(gateway_options(start), &pipeline.host));
         self.set_up.set_waker(pipeline.running.waker());
-        let (supervisor, cluster_set_up) = match pipeline.shared_files.clone() {
+        let (supervisor, set_up) = match pipeline.shared_files.clone() {
             Some(files) => {
                 venue::set_up(
-                    self.set_up,
+                    &mut self.set_up,
                     pipeline.recovered_sequence,
                     &self.set_up_commands,
                     pause,
@@ -108,7 +107,11 @@ impl Producers {
                     &pipeline.running.handle(),
                     self.simulated_accounts,
                 );
-                (Some(Supervisor::open(start, &pipeline.runtime_folder, files)?), None)
+                restored::unmark(start.data());
+                // A promoted standby or a restored backup goes on with the changes that waited in its cluster.
+                let has_waiting = !pipeline.run.configuration_problems.lines().is_empty();
+                let supervisor = Supervisor::open(start, &pipeline.runtime_folder, files)?;
+                (Some(supervisor), has_waiting.then_some(self.set_up))
             }
             None if pipeline.run.is_standby => {
                 if let Some(restart) = standby::wait_for_first_copy(pipeline, port, signals)? {
@@ -122,8 +125,7 @@ impl Producers {
         let mirrors = self.mirrors.zip(start.sources.as_ref());
         let mirrors = mirrors.map(|(it, sources)| it.join(sources, &pipeline.running, pause));
         let mirrors = mirrors.transpose()?;
-        let gateway =
-            self.gateway.map(|it| it.join(start, pipeline, cluster_set_up, port, signals));
+        let gateway = self.gateway.map(|it| it.join(start, pipeline, set_up, port, signals));
         let (gateway, pending_changes) = gateway.transpose()?.unzip();
         let pending_changes = pending_changes.flatten();
         Ok(ControlFlow::Continue(JoinedProducers { supervisor, mirrors, gateway, pending_changes }))
@@ -136,7 +138,7 @@ impl GatewaySlot {
         self,
         start: &Startup<'_>,
         pipeline: &Pipeline,
-        cluster_set_up: Option<Slot>,
+        set_up: Option<Slot>,
         port: Option<&Port>,
         signals: &Signals,
     ) -> Result<(JoinedGateway, Option<PendingChanges>)> {
@@ -155,20 +157,24 @@ impl GatewaySlot {
         let mut loader =
             ViewLoader { reader, models: &mut models, state: &mut state, stop: &signals.stop };
         let mut pending = None;
-        let is_in_cluster = cluster_set_up.is_some();
-        if let Some(set_up) = cluster_set_up {
-            let unused = during(port, CATCHING_UP, || {
-                loader.set_up_venue(start, sealer, &running.handle(), set_up, &mut pause)
-            })?;
-            if let Some(mut slot) = unused {
-                slot.read_with(EventReader::from_position(readers, loader.reader.position())?);
-                let changes = count_changes(&start.missing(loader.state, sealer)?);
-                pipeline.run.has_pending_changes.store(changes > 0, Ordering::Relaxed);
-                pending = Some(PendingChanges::new(
-                    slot,
-                    (loader.state.clone(), loader.models.views.stamp),
-                    sealer,
-                ));
+        let is_in_cluster = !start.is_single_node();
+        if let Some(slot) = set_up {
+            let node = running.handle();
+            let mut sender = ChangeSender::new(slot, sealer);
+            let is_pending = if is_in_cluster {
+                during(port, CATCHING_UP, || {
+                    loader.set_up_venue(start, sealer, &node, &mut sender, &mut pause)
+                })?
+            } else {
+                loader.catch_up()?;
+                true
+            };
+            if is_pending {
+                let position = loader.reader.position();
+                sender.slot().read_with(EventReader::from_position(readers, position)?);
+                let reader = EventReader::from_position(readers, position)?;
+                let venue = (reader, loader.state.clone(), loader.models.views.stamp);
+                pending = Some(PendingChanges::new(start, &pipeline.run, &node, sender, venue));
             }
         }
         if !pipeline.run.is_standby {

@@ -195,7 +195,7 @@ impl Server {
                 return Ok(Some(Restart::Standby));
             }
             if let Some(watch) = &mut self.configuration_watch {
-                watch.poll(start, &self.standby_links.site)?;
+                watch.poll(start, &self.run, &self.standby_links.site)?;
             }
             if let Some(pending) = self.pending_changes.take() {
                 self.pending_changes = pending.poll(start, &self.run, &self.running, signals)?;

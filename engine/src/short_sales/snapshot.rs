@@ -39,6 +39,11 @@ impl Engine {
         }
     }
 
+    /// The account of each pending margin call.
+    pub fn called_accounts(&self) -> impl Iterator<Item = AccountId> + '_ {
+        self.short_sales.calls.keys().map(|(account, _)| *account)
+    }
+
     /// Appends the events that give a read model the loans and the buy-ins of this state.
     pub fn describe_loans(&self, events: &mut Vec<Event>) {
         for (asset, loans) in &self.short_sales.loans {

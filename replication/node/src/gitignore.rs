@@ -12,7 +12,7 @@ pub(crate) const FILE_NAME: &str = ".gitignore";
 /// a common name may have files of the user's too.
 const PATTERNS: &str = "\
     .gitignore *.new node node-[0-9] node-[0-9].toml node-[0-9].log node-[0-9].ready \
-    lock started flags standby rebooted halted fetched encrypted unsynced \
+    lock started flags standby rebooted halted fetched encrypted unsynced restored \
     secret.key admin.token demo.env exchange.env demo-a.ed25519.pem ca.pem lost.json \
     mirrors.json faults.jsonl faults.1.jsonl report.db report.db-* report.db.* run/ slots/ reporters/ differs/ \
     before-repair/ before-rejoin-*/ before-snapshot-*/ renumbered/ repaired/ unarchived/ .*.unfinished/ */*.new \

@@ -1,105 +1,82 @@
-//! The deletions that are refused, because orders, positions, loans or a contract need the item.
+//! The orders, positions, loans and contracts that need an item, and so keep it from being deleted or edited.
 
 use std::collections::BTreeMap;
 
 use engine::Engine;
 use node::venue::VenueState;
-use protocol::{AccountId, InstrumentId, TimeInForce};
+use protocol::command::AccountName;
+use protocol::instrument::Symbol;
+use protocol::{AccountId, InstrumentId};
 
-use super::names::name;
-use super::{Deletions, KeyText};
 use crate::item::Item;
-use crate::plan::PlanError;
-use crate::source::ConfigError;
+
+const REPAY: &str = "let the loan be repaid (`outcry recall` buys shares in)";
+
+#[derive(Debug)]
+pub(super) struct Obstacle {
+    /// What the item has, such as `open orders (2)`.
+    pub(super) need: String,
+    /// What removes the obstacle.
+    pub(super) step: String,
+}
+
+impl Obstacle {
+    pub(super) fn new(need: impl Into<String>, step: impl Into<String>) -> Obstacle {
+        Obstacle { need: need.into(), step: step.into() }
+    }
+}
 
 /// What an item is needed for.
 #[derive(Default)]
-struct Uses {
+pub(super) struct Uses {
     orders: usize,
     positions: usize,
+    has_margin_call: bool,
 }
 
-impl Deletions {
-    /// Whether [`Deletions::check_open_orders`] can fail.
-    pub fn may_destroy_orders(&self) -> bool {
-        self.items().any(Item::may_be_in_use)
-    }
-
-    /// Fails if an account, an instrument or a calendar that ends has open orders or positions.
-    pub fn check_open_orders(&self, engine: &Engine) -> Result<(), PlanError> {
-        let state = VenueState::of(engine);
-        let uses = uses_by_item(engine, &state);
-        let mut refusals = Vec::new();
-        for item in self.items() {
-            let Some(Uses { orders, positions }) = uses.get(&item.id()) else { continue };
+impl Uses {
+    pub(super) fn obstacles(&self, item: Item) -> Vec<Obstacle> {
+        let mut obstacles = Vec::new();
+        if self.orders > 0 {
             let selector = match item {
                 Item::Account(name) => format!("account={name}"),
                 Item::Instrument(symbol) | Item::Calendar(symbol) => format!("symbol={symbol}"),
-                _ => continue,
+                _ => unreachable!("no order needs {item:?}"),
             };
-            if *orders > 0 {
-                let step = format!("cancel them (DELETE /admin/v1/orders?{selector})");
-                refusals.push(self.refusal(
-                    item,
-                    &state,
-                    &format!("open orders ({orders})"),
-                    &step,
-                ));
-            }
-            if *positions > 0 {
-                let need = format!("open positions ({positions})");
-                refusals.push(self.refusal(item, &state, &need, "close them"));
-            }
+            let step = format!("cancel them (DELETE /admin/v1/orders?{selector})");
+            obstacles.push(Obstacle::new(format!("open orders ({})", self.orders), step));
         }
-        if refusals.is_empty() { Ok(()) } else { Err(PlanError(refusals)) }
-    }
-
-    /// The refusals that the state of the venue is enough for.
-    pub(super) fn loans_in_use(&self, state: &VenueState) -> Vec<ConfigError> {
-        const REPAY: &str = "let the loan be repaid (`outcry recall` buys shares in)";
-        let mut refusals = Vec::new();
-        for item in self.items() {
-            match item {
-                Item::ShortSales(name) if self.ends(Item::Account(name)) => {}
-                Item::Account(name) | Item::ShortSales(name) => {
-                    if let Some(asset) = state.borrowed_asset(state.accounts[&name].id) {
-                        let need = format!("a loan: the account owes {asset}");
-                        refusals.push(self.refusal(item, state, &need, REPAY));
-                    }
-                }
-                Item::Instrument(symbol) => {
-                    let definition = &state.instruments[&symbol];
-                    let borrower = state.borrower_of(definition.base);
-                    if let Some(borrower) = borrower.filter(|_| definition.is_stock()) {
-                        let need = format!("a loan to {borrower}");
-                        refusals.push(self.refusal(item, state, &need, REPAY));
-                    }
-                    for (contract, terms) in &state.contracts {
-                        let stays =
-                            !self.ends(Item::Instrument(*contract)) && !state.is_delisted(contract);
-                        if terms.index_symbol == symbol && stays {
-                            let need = format!("the index of contract {contract}");
-                            refusals.push(self.refusal(item, state, &need, "change that `index`"));
-                        }
-                    }
-                }
-                _ => {}
-            }
+        if self.positions > 0 {
+            let need = format!("open positions ({})", self.positions);
+            obstacles.push(Obstacle::new(need, "close them"));
         }
-        refusals
-    }
-
-    fn refusal(&self, item: Item, state: &VenueState, need: &str, step: &str) -> ConfigError {
-        let name = name(item, state, KeyText::Beginning);
-        let what = format!(
-            "cannot delete {name}, which has {need}: put it back, start the exchange, {step}, and delete it then"
-        );
-        ConfigError::new(&self.file, what, "")
+        if self.has_margin_call {
+            obstacles.push(Obstacle::new("a margin call", "let it end"));
+        }
+        obstacles
     }
 }
 
+pub(super) fn loan_to(name: AccountName, state: &VenueState) -> Option<Obstacle> {
+    let asset = state.borrowed_asset(state.accounts[&name].id)?;
+    Some(Obstacle::new(format!("a loan: the account owes {asset}"), REPAY))
+}
+
+pub(super) fn loan_of_shares(symbol: Symbol, state: &VenueState) -> Option<Obstacle> {
+    let definition = &state.instruments[&symbol];
+    let borrower = state.borrower_of(definition.base).filter(|_| definition.is_stock())?;
+    Some(Obstacle::new(format!("a loan to {borrower}"), REPAY))
+}
+
+/// The engine lets no instrument become a stock, or stop being one, while anything is borrowed.
+pub(super) fn any_loan(state: &VenueState) -> Option<Obstacle> {
+    let mut accounts = state.accounts.iter();
+    let (borrower, _) = accounts.find(|(_, account)| state.borrowed_asset(account.id).is_some())?;
+    Some(Obstacle::new(format!("to stay as it is during a loan to {borrower}"), REPAY))
+}
+
 /// The uses of accounts, instruments and calendars, by the item's id.
-fn uses_by_item(engine: &Engine, state: &VenueState) -> BTreeMap<u64, Uses> {
+pub(super) fn uses_by_item(engine: &Engine, state: &VenueState) -> BTreeMap<u64, Uses> {
     let symbols = BTreeMap::from_iter(state.symbols());
     let items_of = |account: AccountId, instrument: InstrumentId, needs_trading_days: bool| {
         let name = state.account_name(account).unwrap_or_default();
@@ -117,10 +94,7 @@ fn uses_by_item(engine: &Engine, state: &VenueState) -> BTreeMap<u64, Uses> {
     let mut with_order = Vec::new();
     for order in engine.open_orders() {
         let request = order.request;
-        let needs_days = !matches!(
-            request.time_in_force,
-            TimeInForce::Gtc | TimeInForce::Ioc | TimeInForce::Fok
-        );
+        let needs_days = request.time_in_force.needs_trading_days();
         with_order.extend(items_of(request.account, request.instrument, needs_days));
     }
     for algo in engine.open_algo_orders() {
@@ -136,6 +110,11 @@ fn uses_by_item(engine: &Engine, state: &VenueState) -> BTreeMap<u64, Uses> {
             for item in items_of(position.account, position.instrument, false) {
                 uses.entry(item.id()).or_default().positions += 1;
             }
+        }
+    }
+    for name in engine.called_accounts().filter_map(|account| state.account_name(account)) {
+        for item in [Item::Account(name), Item::ShortSales(name)] {
+            uses.entry(item.id()).or_default().has_margin_call = true;
         }
     }
     uses

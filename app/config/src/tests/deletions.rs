@@ -111,8 +111,11 @@ impl Exchange {
         let sealer = sealer();
         let mut changes = Changes::new(&config, &self.state, &sealer, self.engine.now());
         let mut changed = changes.of(&config).unwrap();
-        let deletions = Deletions::find(&config, &mut changes, KeyText::Beginning)
-            .map_err(|refusal| refusal.to_string())?;
+        let engine = Some(&self.engine);
+        let deletions =
+            Deletions::find(&config, &mut changed.venue, &mut changes, engine, KeyText::Beginning)
+                .map_err(|refusal| refusal.to_string())?;
+        deletions.refuse_waiting().map_err(|refusal| refusal.to_string())?;
         deletions.apply(&mut changed.venue, None, &self.state);
         let mut plan = plan(&changed, &self.state, &sealer).unwrap();
         plan.steps.extend(deletions.steps(&self.state, |_| true));
@@ -393,4 +396,95 @@ fn a_frozen_account_stays_frozen_when_it_is_removed_and_put_back() {
     exchange.restart(&format!("{}{BOB}remove = true\n", plain()));
     exchange.restart(&(plain() + BOB));
     assert_eq!(exchange.state.accounts[&name("bob")].permissions, 0);
+}
+
+#[test]
+fn a_revoked_secret_returns_with_no_earlier_file() {
+    let envelope = Envelope::INTERNAL;
+    let key = name("a-key-that-is-long");
+    let first = file(Place::Account, KEY);
+    let removed = file(Place::Account, "key = [{ key = \"a-key-that-is-long\", remove = true }]");
+    let renewed = first.replace("\"secret\" }", "\"renewed\" }");
+    let without_account = format!("{BOB}[[account]]\nname = \"alice\"\nremove = true\n");
+    let secret = |exchange: &Exchange| {
+        let sealed = exchange.state.keys.get(&key)?.material;
+        Some(sealer().unseal(sealed.as_bytes(), key.as_bytes()).unwrap().as_bytes().to_vec())
+    };
+    let material = Bytes::new(&sealer().seal(b"rotated", key.as_bytes()).unwrap()).unwrap();
+    let account = name("alice");
+    let rotation = AddKey { envelope, account, key, kind: KeyKind::Hmac, permissions: 3, material };
+    for between in [&removed, &renewed, &plain(), &without_account] {
+        let mut control = Exchange::of(&first);
+        control.restart(between);
+        control.restart(&first);
+        assert_eq!(secret(&control).unwrap(), b"secret", "{between}");
+
+        for revocation in [Command::from(RemoveKey { envelope, key }), rotation.into()] {
+            let mut exchange = Exchange::of(&first);
+            exchange.by_admin(revocation);
+            for _ in 0..2 {
+                exchange.restart(between);
+                exchange.restart(&first);
+                assert!(secret(&exchange).is_none_or(|held| held != b"secret"), "{between}");
+            }
+            exchange.restart(&renewed);
+            exchange.restart(&first);
+            assert_eq!(secret(&exchange).unwrap(), b"renewed", "{between}");
+            exchange.restart(&plain());
+            assert_eq!(secret(&exchange), None, "{between}");
+        }
+    }
+}
+
+#[test]
+fn a_revoked_permission_returns_with_no_earlier_file() {
+    let envelope = Envelope::INTERNAL;
+    let account = name("alice");
+    let key = name("a-key-that-is-long");
+    let first = file(Place::Account, &format!("short_sales = true\n{KEY}"));
+    let permissions = |exchange: &Exchange| {
+        (exchange.state.accounts[&account].permissions, exchange.state.keys[&key].permissions)
+    };
+    let restricted = (account_permission::DEPOSIT, key_permission::USER_DATA);
+    let as_restricted = format!(
+        "permissions = [\"DEPOSIT\"]\nshort_sales = false\n{}",
+        KEY.replace(" }", ", permissions = [\"USER_DATA\"] }")
+    );
+    for between in [
+        plain(),
+        file(Place::Account, "key = [{ key = \"a-key-that-is-long\", remove = true }]"),
+        file(Place::Account, &as_restricted),
+        format!("{BOB}[[account]]\nname = \"alice\"\nremove = true\n"),
+    ] {
+        let mut exchange = Exchange::of(&first);
+        let all = permissions(&exchange);
+        exchange.restart(&between);
+        exchange.restart(&first);
+        assert_eq!(permissions(&exchange), all, "{between}");
+
+        let grant = |exchange: &mut Exchange, (of_account, of_key): (u8, u8)| {
+            let node::venue::KeyState { kind, material, .. } = exchange.state.keys[&key];
+            let permissions = of_account;
+            exchange.by_admin(DefineAccount {
+                envelope,
+                name: account,
+                trade_group: 0,
+                permissions,
+            });
+            exchange.by_admin(AddKey {
+                envelope,
+                account,
+                key,
+                kind,
+                permissions: of_key,
+                material,
+            });
+        };
+        for granted in [restricted, all] {
+            grant(&mut exchange, granted);
+            exchange.restart(&between);
+            exchange.restart(&first);
+            assert_eq!(permissions(&exchange), granted, "{between}");
+        }
+    }
 }

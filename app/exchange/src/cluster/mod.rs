@@ -1,6 +1,7 @@
 //! Start-up of a cluster member: it catches up with the other nodes, and the leader applies the configuration
 //! if all of them have the same one.
 
+pub(crate) mod change_sender;
 pub(crate) mod compared;
 pub(crate) mod pending_changes;
 pub(crate) mod standby;
@@ -12,8 +13,8 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::Result;
-use bus::{EventReader, Slot};
-use config::{Material, Mirror, plan};
+use bus::EventReader;
+use config::{Material, Mirror, PlanError, plan};
 use markets::price_models::{first_model, set_model};
 use node::seal::{Sealer, link_key, random_bytes};
 use node::venue::VenueState;
@@ -27,8 +28,10 @@ use tracing::{info, warn};
 
 use super::start::Startup;
 use super::start::planning::{PREVIOUS_RELEASE_RULES, has_outdated_rules};
+use super::start::power_failure::defines_instruments;
+use super::start::restored;
 use super::views::read_models::{self, ReadModels};
-use pending_changes::{applicable, count_changes, is_leader, set_deadline};
+use change_sender::{ChangeSender, is_leader};
 
 /// A clean shutdown waits this long for another node to lead, or for an election timeout if that is longer.
 const HAND_OVER_TIMEOUT: Duration = Duration::from_millis(300);
@@ -137,79 +140,127 @@ impl ViewLoader<'_> {
     }
 
     /// Waits until the venue is set up. Only the leader sends commands, because two nodes' plans could undo each
-    /// other. Returns the slot if changes have to wait for a leader that has them.
+    /// other. Returns true if changes have to wait: for a leader that has them, or for an obstacle to go.
     pub(super) fn set_up_venue(
         &mut self,
         start: &Startup<'_>,
         sealer: &Sealer,
         node: &NodeHandle,
-        mut admin: Slot,
+        sender: &mut ChangeSender,
         may_wait: &mut dyn FnMut() -> Result<()>,
-    ) -> Result<Option<Slot>> {
-        node.set_venue_hashes(venue_hash(start, sealer)?, secrets_hash(start, sealer)?);
-        let mut waits_since = None;
-        let missing = loop {
+    ) -> Result<bool> {
+        let hash = venue_hash(start, sealer)?;
+        let has_genesis = self.wait_for_genesis(node, may_wait)?;
+        let checked = start.missing(self.state, sealer);
+        // The admin API can make a file invalid after a node has started with it. No further node may stop for that.
+        let is_in_use = node.others().values().any(|other| other.venue == hash);
+        let missing = match checked {
+            Err(error) if error.is::<PlanError>() && is_in_use => None,
+            checked => Some(checked?),
+        };
+        node.set_venue_hashes(hash, secrets_hash(start, sealer)?);
+        let Some(missing) = missing else { return Ok(true) };
+        start.log_kept(missing.kept);
+        let is_pending = if has_genesis {
+            self.apply_changes(start, sealer, node, sender, may_wait)?
+        } else {
+            set_up(sender, &missing.commands, may_wait)?;
+            false
+        };
+        if let Some(skip) = restored::skip_command(start.data())
+            && defines_instruments(&missing.commands)
+        {
+            set_up(sender, &[skip], may_wait)?;
+        }
+        restored::unmark(start.data());
+        self.catch_up()?;
+        Ok(is_pending)
+    }
+
+    /// Catches up with the cluster. Returns false if this node leads one whose log is empty.
+    fn wait_for_genesis(
+        &mut self,
+        node: &NodeHandle,
+        may_wait: &mut dyn FnMut() -> Result<()>,
+    ) -> Result<bool> {
+        loop {
             // A node that led before it caught up has all commands of earlier leaders.
             let leads = is_leader(node);
             self.catch_up_with_cluster(node, may_wait)?;
-            if self.state.rules.is_none() {
-                if leads {
-                    break start.missing(self.state, sealer)?;
-                }
-                continue;
+            if self.state.rules.is_some() || leads {
+                return Ok(self.state.rules.is_some());
             }
-            let missing_before = start.missing(self.state, sealer)?.len();
-            if missing_before == 0 {
-                return Ok(None);
+        }
+    }
+
+    /// Applies the changes, or waits a little for the leader to do so. Returns true if some are left.
+    fn apply_changes(
+        &mut self,
+        start: &Startup<'_>,
+        sealer: &Sealer,
+        node: &NodeHandle,
+        sender: &mut ChangeSender,
+        may_wait: &mut dyn FnMut() -> Result<()>,
+    ) -> Result<bool> {
+        let mut waits_since = None;
+        loop {
+            let leads = is_leader(node);
+            self.catch_up_with_cluster(node, may_wait)?;
+            // The node serves in spite of an error from here on, and `PendingChanges` reports it.
+            let Ok(before) = start.missing(self.state, sealer) else { return Ok(true) };
+            if before.commands.is_empty() {
+                return Ok(before.deletions.may_have_obstacles());
             }
             let is_agreed = wait_for_agreement(node, may_wait)?;
             self.catch_up()?;
             // The first leader needs no agreement, and may still be setting the venue up.
-            if start.missing(self.state, sealer)?.len() < missing_before {
+            let after = start.missing(self.state, sealer);
+            if after.is_ok_and(|after| after.commands.len() < before.commands.len()) {
                 continue;
             }
             // A fenced site takes no command, and its gateway raises the rules when the fence is lifted.
-            if has_outdated_rules(self.state) && node.site_role() != SiteRole::Fenced {
+            let is_fenced = node.site_role() == SiteRole::Fenced;
+            if has_outdated_rules(self.state) && !is_fenced {
                 if !(leads && is_leader(node)) {
                     continue;
                 }
                 // Otherwise the changes begin with the newest rules.
                 if !is_agreed || node.common_rules() < engine::RULES_VERSION {
-                    admin.join(u64::from_le_bytes(random_bytes()?), &mut *may_wait)?;
+                    sender.slot().join(u64::from_le_bytes(random_bytes()?), &mut *may_wait)?;
                     // The next round sees whether it has arrived.
-                    let _ = admin.send(PREVIOUS_RELEASE_RULES.into(), Stamp::NEVER);
+                    let _ = sender.slot().send(PREVIOUS_RELEASE_RULES.into(), Stamp::NEVER);
                     continue;
                 }
             }
-            let mut missing = applicable(start, (self.state, sealer), node)?;
-            if !missing.is_empty() && is_agreed && leads && is_leader(node) {
-                set_deadline(&mut missing, self.models.views.stamp);
-                break missing;
+            let Ok(difference) = sender.compare(start, self.state, node) else { return Ok(true) };
+            let may_send = is_agreed && leads && is_leader(node) && !is_fenced;
+            if may_send && !difference.commands.is_empty() {
+                let venue = (&*self.state, self.models.views.stamp);
+                return match sender.apply(start, difference, venue, node, may_wait) {
+                    Ok(rest) => Ok(!rest.is_settled()),
+                    Err(error) => {
+                        may_wait()?;
+                        warn!("the configuration is not applied yet: {error:#}");
+                        Ok(true)
+                    }
+                };
             }
-            let count = count_changes(&missing);
-            if count == 0 {
-                return Ok(Some(admin));
-            }
-            let condition = if !is_agreed {
-                "all members have the same configuration"
-            } else if waits_since.get_or_insert_with(Instant::now).elapsed() > LEADER_TIMEOUT {
-                "this node leads, or all members have been restarted"
-            } else {
-                continue;
-            };
-            warn!(
-                "the venue differs from this configuration, by {count} commands: they apply when {condition}"
-            );
-            return Ok(Some(admin));
-        };
-        if !missing.is_empty() {
-            match venue::set_up(admin, u64::from_le_bytes(random_bytes()?), &missing, may_wait) {
-                Err(error) if error.is::<venue::SetUpExpired>() => warn!("{error}"),
-                outcome => outcome?,
+            let has_waited =
+                waits_since.get_or_insert_with(Instant::now).elapsed() > LEADER_TIMEOUT;
+            if difference.count_changes() == 0 || !is_agreed || is_fenced || has_waited {
+                return Ok(true);
             }
         }
-        self.catch_up().map(|()| None)
     }
+}
+
+/// Sends commands without a deadline, and waits for their results.
+fn set_up(
+    sender: &mut ChangeSender,
+    commands: &[Command],
+    may_wait: &mut dyn FnMut() -> Result<()>,
+) -> Result<()> {
+    venue::set_up(sender.slot(), u64::from_le_bytes(random_bytes()?), commands, may_wait)
 }
 
 /// False: some node is down, or has another configuration.

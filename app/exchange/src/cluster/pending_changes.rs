@@ -1,49 +1,56 @@
-//! Changes of the configuration in a cluster. The leader applies them when all members have them, which may be long
-//! after a node's start.
+//! Changes of the configuration that wait while a node serves. The leader applies them when all members have them and
+//! nothing prevents them, which may be long after a node's start.
 
-use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use anyhow::{Result, ensure};
-use bus::Slot;
+use anyhow::Result;
+use bus::EventReader;
 use cli_support::Signals;
-use node::seal::{Sealer, random_bytes};
-use node::venue::{self, VenueState};
+use node::venue::VenueState;
 use node::{NodeHandle, RunningNode};
-use protocol::{Command, Stamp};
-use tracing::{error, info};
+use protocol::Stamp;
+use status::SiteRole;
+use tracing::info;
 
+use super::change_sender::{ChangeSender, Difference, is_leader};
 use crate::pipeline::may_go_on;
 use crate::run_state::RunState;
 use crate::start::Startup;
 
-/// A change that has not been executed by then is dropped.
-const CHANGES_TIMEOUT: Duration = Duration::from_secs(10);
 /// A node compares its configuration with the venue at this interval.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
+/// With many orders or instruments, it pauses this many times as long as a comparison takes.
+const PAUSE_FACTOR: u32 = 10;
+/// Each attempt that fails adds commands to the log.
+const RETRY_INTERVAL: Duration = Duration::from_secs(5);
 
-/// Changes that wait while the node serves.
+const NOT_AGREED: &str = "its changes are not applied, so old keys and secrets stay valid: start every member with it \
+                          and with this release, or run `outcry cluster remove` for one that is retired";
+
 pub(crate) struct PendingChanges {
-    /// Its reader is at the end of the events that `state` has.
-    slot: Slot,
+    sender: ChangeSender,
+    /// At the end of the events that `state` has.
+    reader: EventReader,
     state: VenueState,
     stamp: Stamp,
-    sealer: Arc<Sealer>,
     check_at: Instant,
 }
 
 impl PendingChanges {
+    /// Reports at once what waits, so that `/readyz` has it from its first response on.
     pub(crate) fn new(
-        slot: Slot,
-        (state, stamp): (VenueState, Stamp),
-        sealer: &Arc<Sealer>,
+        start: &Startup<'_>,
+        run: &RunState,
+        node: &NodeHandle,
+        mut sender: ChangeSender,
+        (reader, state, stamp): (EventReader, VenueState, Stamp),
     ) -> PendingChanges {
-        PendingChanges { slot, state, stamp, sealer: Arc::clone(sealer), check_at: Instant::now() }
+        report(run, &sender.compare(start, &state, node), node);
+        PendingChanges { sender, reader, state, stamp, check_at: Instant::now() }
     }
 
-    /// Follows the venue, and lets the leader apply the changes once the members agree. Returns itself until then.
+    /// Follows the venue, and lets the leader apply the changes as they become possible. Returns itself until all are.
     pub(crate) fn poll(
         mut self,
         start: &Startup<'_>,
@@ -51,77 +58,58 @@ impl PendingChanges {
         running: &RunningNode,
         signals: &Signals,
     ) -> Result<Option<PendingChanges>> {
-        self.slot.poll(|seen| {
+        self.reader.poll(|seen| {
             self.state.apply(seen.event);
             self.stamp = seen.command.stamp;
             Ok(())
         })?;
-        let (node, now) = (running.handle(), Instant::now());
-        if now < self.check_at {
+        self.sender.follow()?;
+        let began = Instant::now();
+        if began < self.check_at {
             return Ok(Some(self));
         }
-        self.check_at = now + CHECK_INTERVAL;
-        let missing = start.missing(&self.state, &self.sealer);
-        if let Ok(missing) = &missing
-            && !missing.is_empty()
-            && !(is_leader(&node) && node.is_same_venue())
-        {
-            run.has_pending_changes.store(count_changes(missing) > 0, Ordering::Relaxed);
-            return Ok(Some(self));
-        }
-        let is_complete = missing.is_ok_and(|missing| missing.is_empty());
-        let applied = match applicable(start, (&self.state, &self.sealer), &node) {
-            // Deletions and the record of the file wait for the upgrade of the last node.
-            Ok(changes) if changes.is_empty() && !is_complete => return Ok(Some(self)),
-            Ok(changes) if changes.is_empty() => Ok(()),
-            Ok(mut changes) => {
-                info!("all members have the same configuration now, so it is applied");
-                set_deadline(&mut changes, self.stamp);
-                venue::set_up(self.slot, u64::from_le_bytes(random_bytes()?), &changes, || {
-                    thread::sleep(Duration::from_millis(1));
-                    ensure!(now.elapsed() < CHANGES_TIMEOUT, venue::SetUpExpired);
-                    may_go_on(running, signals)
-                })
+        let node = running.handle();
+        let compared = self.sender.compare(start, &self.state, &node);
+        self.check_at = began + CHECK_INTERVAL.max(began.elapsed() * PAUSE_FACTOR);
+        let rest = compared.and_then(|difference| {
+            let is_fenced = node.site_role() == SiteRole::Fenced;
+            let may_send = is_leader(&node) && !is_fenced && members_agree(&difference, &node);
+            if difference.commands.is_empty() || !may_send {
+                return Ok(difference);
             }
-            Err(error) => Err(error),
-        };
-        run.has_pending_changes.store(applied.is_err(), Ordering::Relaxed);
-        applied.unwrap_or_else(|error| error!("the configuration is not applied: {error:#}"));
-        Ok(None)
+            info!("changes of the configuration that have waited are applied now");
+            let mut pause = || {
+                thread::sleep(Duration::from_millis(1));
+                may_go_on(running, signals)
+            };
+            self.sender.apply(start, difference, (&self.state, self.stamp), &node, &mut pause)
+        });
+        report(run, &rest, &node);
+        match rest {
+            Ok(rest) if rest.is_settled() => return Ok(None),
+            Ok(_) => {}
+            Err(_) => self.check_at = self.check_at.max(Instant::now() + RETRY_INTERVAL),
+        }
+        Ok(Some(self))
     }
 }
 
-pub(crate) fn is_leader(node: &NodeHandle) -> bool {
-    node.cluster_view().is_some_and(|view| view.status.is_leader)
+/// A change that has waited for an obstacle does not also wait for a member that has failed since.
+fn members_agree(difference: &Difference, node: &NodeHandle) -> bool {
+    node.is_same_venue() || difference.is_agreed && node.is_same_venue_where_linked()
 }
 
-fn is_bookkeeping(command: &Command) -> bool {
-    matches!(command, Command::SetRules(_) | Command::RecordConfiguration(_))
-}
-
-/// The number of commands that change the venue for its users.
-pub(crate) fn count_changes(commands: &[Command]) -> usize {
-    commands.iter().filter(|command| !is_bookkeeping(command)).count()
-}
-
-/// The missing commands that every member can execute.
-pub(crate) fn applicable(
-    start: &Startup<'_>,
-    (state, sealer): (&VenueState, &Sealer),
-    node: &NodeHandle,
-) -> Result<Vec<Command>> {
-    // A member that is down reports no version, but it must know the rules that are in force.
-    let rules = node.common_rules().max(state.rules.unwrap_or(0));
-    let (mut missing, deletions) = start.missing_under(rules, state, sealer)?;
-    start.check_open_orders(&deletions)?;
-    // Nodes of the previous release do not know the new rules, and would record the file in their own way.
-    if rules < engine::RULES_VERSION {
-        missing.retain(|command| !is_bookkeeping(command));
+fn report(run: &RunState, compared: &Result<Difference>, node: &NodeHandle) {
+    let mut problems = Vec::new();
+    match compared {
+        Ok(difference) => {
+            let is_due = difference.is_agreed && members_agree(difference, node);
+            if difference.count_changes() > 0 && !is_due {
+                problems.push(NOT_AGREED.to_owned());
+            }
+            problems.extend_from_slice(&difference.waiting);
+        }
+        Err(error) => problems.push(format!("it is not applied: {error:#}")),
     }
-    Ok(missing)
-}
-
-pub(crate) fn set_deadline(changes: &mut [Command], now: Stamp) {
-    let deadline = Stamp(now.0 + CHANGES_TIMEOUT.as_nanos() as u64);
-    changes.iter_mut().for_each(|it| it.envelope_mut().deadline = deadline);
+    run.configuration_problems.set(problems);
 }

@@ -84,7 +84,7 @@ pub(crate) fn watch_configuration(
     let reader = EventReader::from_position(&readers, gateway.reader.position())?;
     let mut watch =
         ConfigurationWatch::new(reader, gateway.state.clone(), Arc::clone(&pipeline.sealer));
-    watch.poll(start, site)?;
+    watch.poll(start, &pipeline.run, site)?;
     Ok(Some(watch))
 }
 

@@ -10,6 +10,7 @@ use node::Site;
 use node::seal::Sealer;
 use node::venue::VenueState;
 
+use crate::run_state::RunState;
 use crate::start::Startup;
 
 const CHECK_INTERVAL: Duration = Duration::from_millis(200);
@@ -36,7 +37,7 @@ impl ConfigurationWatch {
     }
 
     /// Reads new events, and tells the site how the configuration differs.
-    pub(crate) fn poll(&mut self, start: &Startup<'_>, site: &Site) -> Result<()> {
+    pub(crate) fn poll(&mut self, start: &Startup<'_>, run: &RunState, site: &Site) -> Result<()> {
         let published = self.reader.published();
         self.reader.poll_batches(published, EVENTS_PER_POLL, &mut |events, _| {
             events.iter().for_each(|event| self.state.apply(event));
@@ -53,7 +54,9 @@ impl ConfigurationWatch {
                      of outcry, so that it applies it"
                 )
             };
-            let (differences, _) = start.compare_with(&self.state, &self.sealer);
+            let (differences, deletions) = start.compare_with(&self.state, &self.sealer);
+            let waiting = if differences.is_empty() { deletions.waiting() } else { Vec::new() };
+            run.configuration_problems.set(waiting);
             site.set_differences_from_log(differences.into_iter().map(describe).collect());
             self.compared = Some(self.state.clone());
         }

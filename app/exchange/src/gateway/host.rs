@@ -1,7 +1,7 @@
 //! The gateway's [`Host`]: this process's implementation of each of its parts.
 
 use std::path::PathBuf;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
@@ -30,7 +30,7 @@ use status::{
 };
 use store::{CursorKind, Disk, descriptors};
 
-use crate::run_state::RunState;
+use crate::run_state::{ConfigurationProblems, RunState};
 use crate::sources::clock_requests::ClockRequests;
 use crate::start::Startup;
 use crate::views::performance::PerformanceReader;
@@ -66,7 +66,7 @@ pub(crate) fn with_node(
             data: data.clone(),
             report_failure: Arc::clone(&run.report_failure),
             backlog_warning: Arc::clone(&run.backlog_warning),
-            has_pending_changes: Arc::clone(&run.has_pending_changes),
+            configuration_problems: Arc::clone(&run.configuration_problems),
         }),
         store: Box::new(DataFolder {
             node,
@@ -141,15 +141,11 @@ struct NodeMonitor {
     data: PathBuf,
     report_failure: Arc<OnceLock<String>>,
     backlog_warning: Arc<parking_lot::Mutex<Option<String>>>,
-    has_pending_changes: Arc<AtomicBool>,
+    configuration_problems: Arc<ConfigurationProblems>,
 }
 
 const DAMAGED_SEGMENT: &str = "an old segment of the command log is damaged: trading goes on; `outcry verify` \
                                names the file";
-
-const PENDING_CHANGES: &str = "configuration: its changes are not applied, so old keys and secrets stay valid: \
-                               start every member with it and with this release, or run `outcry cluster remove` \
-                               for one that is retired";
 
 impl NodeStatus for NodeMonitor {
     fn state(&self) -> NodeState {
@@ -200,14 +196,15 @@ impl NodeStatus for NodeMonitor {
             self.report_failure.get().map(String::as_str),
             node.lacks_descriptors().then_some(descriptors::SHORTAGE),
             node.is_log_damaged().then_some(DAMAGED_SEGMENT),
-            self.has_pending_changes.load(Ordering::Relaxed).then_some(PENDING_CHANGES),
         ];
+        let mut warnings = Vec::from_iter(warnings.into_iter().flatten().map(str::to_owned));
+        warnings.extend(self.configuration_problems.lines());
         NodeFaults {
             is_disk_hung: node.is_disk_hung(),
             is_data_missing: node.is_data_missing(),
             disk_busy_for: node.disk_busy_for(),
             halted_at: node.halted_at(),
-            warnings: warnings.into_iter().flatten().map(str::to_owned).collect(),
+            warnings,
         }
     }
 

@@ -7,6 +7,7 @@ pub(crate) mod modes;
 pub(crate) mod planning;
 pub(crate) mod power_failure;
 pub(crate) mod recovery;
+pub mod restored;
 pub mod start_flags;
 pub mod stocks;
 pub mod stop_request;

@@ -6,14 +6,14 @@ use std::sync::Arc;
 use anyhow::{Result, ensure};
 use config::plan::{Step, without_collisions};
 use config::{Changes, Deletions, KeyText, Venue, plan, plan_with_demo};
+use engine::Engine;
 use markets::price_models::{self, GeneratedBooks};
 use markets::{demo_account, instruments};
-use node::offline::Folder;
 use node::seal::Sealer;
 use node::venue::VenueState;
 use protocol::command::SetRules;
 use protocol::instrument::Symbol;
-use protocol::rules::{RULES_FEE_REMOVAL, RULES_PREVIOUS_RELEASE};
+use protocol::rules::RULES_PREVIOUS_RELEASE;
 use protocol::{Command, Envelope, KeyKind, Stamp};
 use tracing::info;
 
@@ -43,12 +43,22 @@ pub(crate) struct StartupPlan {
     pub(crate) sealer: Arc<Sealer>,
 }
 
+/// How the venue differs from the configuration.
+pub(crate) struct Missing {
+    /// The commands that apply what the configuration has changed, and then those that record it.
+    pub(crate) commands: Vec<Command>,
+    pub(crate) deletions: Deletions,
+    /// The number of items that the admin API has changed, and that stay so.
+    pub(crate) kept: usize,
+}
+
 impl Startup<'_> {
     /// Plans the commands that the venue is missing, including the demo's keys.
     /// `is_promotion`: the last command of the log has made this site the primary.
     pub(crate) fn plan(
         &self,
         run: &mut RunState,
+        engine: &Engine,
         state: &VenueState,
         is_promotion: bool,
     ) -> Result<StartupPlan> {
@@ -75,8 +85,11 @@ impl Startup<'_> {
                 return Ok(StartupPlan { venue, keys: Vec::new(), sealer });
             }
         }
-        let (mut venue, deletions) = self.missing_under(engine::RULES_VERSION, state, &sealer)?;
-        self.check_open_orders(&deletions)?;
+        let Missing { commands: mut venue, deletions, kept } =
+            self.missing_with(state, Some(engine), &sealer, self.now())?;
+        deletions.refuse_waiting()?;
+        run.configuration_problems.set(deletions.waiting());
+        self.log_kept(kept);
         if let Some(names) = deletions.summary(state) {
             info!("no longer in the configuration, and so ended: {names}");
         }
@@ -89,12 +102,16 @@ impl Startup<'_> {
         Ok(StartupPlan { venue, keys, sealer })
     }
 
-    /// Fails if a deletion would destroy orders or positions. Only an engine has those, so this loads one.
-    pub(crate) fn check_open_orders(&self, deletions: &Deletions) -> Result<()> {
-        if deletions.may_destroy_orders() {
-            deletions.check_open_orders(&Folder::open(self.data())?.latest()?)?;
+    pub(crate) fn log_kept(&self, kept: usize) {
+        if kept == 0 {
+            return;
         }
-        Ok(())
+        let advice = self
+            .config
+            .plan_command()
+            .map(|command| format!(": `{command}` shows how they differ from the configuration"));
+        let advice = advice.unwrap_or_default();
+        info!("changes made through the admin API stay in force ({kept}){advice}");
     }
 
     fn sealer(&self, state: &VenueState) -> Result<Sealer> {
@@ -108,22 +125,22 @@ impl Startup<'_> {
         Ok(if self.is_lockstep() { sealer.repeatable() } else { sealer })
     }
 
-    /// The commands that apply what the configuration has changed, and then those that record it.
-    pub(crate) fn missing(&self, state: &VenueState, sealer: &Sealer) -> Result<Vec<Command>> {
-        let (commands, _) = self.missing_under(engine::RULES_VERSION, state, sealer)?;
-        Ok(commands)
+    /// Compares without looking at orders and positions. What the log records as waiting is left out.
+    pub(crate) fn missing(&self, state: &VenueState, sealer: &Sealer) -> Result<Missing> {
+        self.missing_with(state, None, sealer, self.now())
     }
 
-    /// The same for nodes that know only these `rules`: deletions may have to wait for their upgrade.
-    /// Before the commands are sent, the deletions need [`Startup::check_open_orders`].
-    pub(crate) fn missing_under(
+    /// If the deletions may have obstacles, the commands can be sent only after a comparison with the `engine` of the
+    /// state.
+    pub(crate) fn missing_with(
         &self,
-        rules: u32,
         state: &VenueState,
+        engine: Option<&Engine>,
         sealer: &Sealer,
-    ) -> Result<(Vec<Command>, Deletions)> {
+        now: Stamp,
+    ) -> Result<Missing> {
         let mut commands = Vec::new();
-        let mut changes = Changes::new(&self.config, state, sealer, self.now());
+        let mut changes = Changes::new(&self.config, state, sealer, now);
         let mut config = changes.of(&self.config)?;
         let with_funds =
             |demo| demo_account::with_funds(&self.args.account, &config.venue, demo, state);
@@ -133,10 +150,9 @@ impl Startup<'_> {
             *demo = without_collisions(demo, &config.venue, state);
         }
         let mut changed_demo = demo.as_ref().map(|demo| changes.of(demo)).transpose()?;
-        let mut deletions = Deletions::find(&self.config, &mut changes, KeyText::Beginning)?;
-        if rules < RULES_FEE_REMOVAL {
-            deletions = Deletions::default();
-        }
+        let keys = KeyText::Beginning;
+        let deletions =
+            Deletions::find(&self.config, &mut config.venue, &mut changes, engine, keys)?;
         let demo_venue = changed_demo.as_mut().map(|demo| &mut demo.venue);
         deletions.apply(&mut config.venue, demo_venue, state);
         let plan = match &changed_demo {
@@ -147,7 +163,7 @@ impl Startup<'_> {
         commands.extend(plan.commands().cloned());
         let mirrored = self.sources.as_ref().map_or(&[][..], |sources| &sources.instruments);
         let venues = (&self.config.venue, demo.as_ref().map(|demo| &demo.venue));
-        let (models, books) = self.plan_generated(venues, &deletions, state);
+        let (models, books) = self.plan_generated(venues, &deletions, state, now);
         let source_changes = source_change::plan(self.sources.as_ref(), state);
         commands.extend(source_changes.commands);
         commands.extend(models);
@@ -160,15 +176,9 @@ impl Startup<'_> {
         if !self.is_single_node() {
             commands.retain(|it| !self.is_left_to_leader(it, state));
         }
-        if let kept @ 1.. = changes.kept() {
-            let advice = self.config.plan_command().map(|command| {
-                format!(": `{command}` shows how they differ from the configuration")
-            });
-            let advice = advice.unwrap_or_default();
-            info!("changes made through the admin API stay in force ({kept}){advice}");
-        }
+        let kept = changes.kept();
         commands.extend(changes.into_records());
-        Ok((commands, deletions))
+        Ok(Missing { commands, deletions, kept })
     }
 
     /// The changes that applying the configuration would make, or the reason why it cannot be applied; and the
@@ -181,9 +191,12 @@ impl Startup<'_> {
         let mut deletions = Deletions::default();
         let mut planned_changes = || {
             let mut changes = Changes::new(&self.config, state, sealer, self.now());
-            let config = changes.of(&self.config)?;
+            let mut config = changes.of(&self.config)?;
             self.demo.iter().try_for_each(|demo| changes.of(demo).map(drop))?;
-            deletions = Deletions::find(&self.config, &mut changes, KeyText::Beginning)?;
+            let keys = KeyText::Beginning;
+            deletions = Deletions::find(&self.config, &mut config.venue, &mut changes, None, keys)?;
+            // What waits at the primary too is no difference.
+            deletions.refuse_waiting()?;
             let is_change = |step: &Step| {
                 !matches!(step.command, Command::SetRules(_))
                     && !self.is_left_to_leader(&step.command, state)
@@ -209,7 +222,7 @@ impl Startup<'_> {
     }
 
     /// The time of the exchange at its start.
-    fn now(&self) -> Stamp {
+    pub(crate) fn now(&self) -> Stamp {
         let recorded_from = self.sources.as_ref().and_then(|sources| sources.recorded_from);
         recorded_from.unwrap_or_else(node_link::now)
     }
@@ -220,6 +233,7 @@ impl Startup<'_> {
         (configured, demo): (&Venue, Option<&Venue>),
         deletions: &Deletions,
         state: &VenueState,
+        now: Stamp,
     ) -> (Vec<Command>, GeneratedBooks) {
         let sources = self.sources.as_ref();
         let recorded_from = sources.and_then(|sources| sources.recorded_from);
@@ -232,7 +246,7 @@ impl Startup<'_> {
             mirrored,
             is_recorded: recorded_from.is_some(),
             is_single_node: self.is_single_node(),
-            now: self.now(),
+            now,
         };
         let (mut commands, books) = planner.plan();
         let played = mirrored.iter().zip(sources.iter().flat_map(|sources| &sources.models));

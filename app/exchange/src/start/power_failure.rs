@@ -48,17 +48,20 @@ pub(crate) fn skip_lost_ids(
         if last_run.contains(SYNC_MARK) { Stamp::NEVER } else { node.apply.engine().now() };
     let skip = Command::from(SkipAllIds { envelope: Envelope::INTERNAL, complete_until });
     let can_skip_first = node.apply.engine().rules() >= RULES_ID_SKIPS;
-    // An instrument that was lost begins its ids anew.
-    let defines_instruments = set_up.iter().any(|command| {
-        matches!(command, Command::DefineInstrument(_) | Command::DefineContract(_))
-    });
-    if defines_instruments || !can_skip_first {
+    if defines_instruments(set_up) || !can_skip_first {
         set_up.push(skip.clone());
     }
     if can_skip_first {
         node.ingest.hold_time_until_skip();
         set_up.insert(0, skip);
     }
+}
+
+/// An instrument that was lost begins its ids anew, so another skip must follow its definition.
+pub(crate) fn defines_instruments(commands: &[Command]) -> bool {
+    commands
+        .iter()
+        .any(|command| matches!(command, Command::DefineInstrument(_) | Command::DefineContract(_)))
 }
 
 /// The accounts of the simulated market. It is empty if the exchange has none, also after the set-up.

@@ -14,7 +14,7 @@ use store::leftovers;
 use tracing::{error, info, warn};
 
 use super::planning::StartupPlan;
-use super::{halted, power_failure};
+use super::{halted, power_failure, restored};
 use crate::cluster::standby;
 use crate::gateway::port::{Port, during, set_step};
 use crate::producers::Producers;
@@ -93,7 +93,7 @@ impl Startup<'_> {
         let is_promotion =
             last_promotion.is_some_and(|promoted| promoted.sequence == engine.last_sequence());
         let state = VenueState::of(engine);
-        let planned = match self.plan(run, &state, is_promotion) {
+        let planned = match self.plan(run, engine, &state, is_promotion) {
             Ok(planned) => planned,
             Err(error) => {
                 // No command was sent, so the node closes unchanged.
@@ -121,10 +121,15 @@ impl Startup<'_> {
         let mut set_up = [venue, keys].concat();
         if self.is_single_node() && !run.is_standby {
             let has_new_memory = recovered.has_new_memory;
-            power_failure::skip_lost_ids(self.data(), has_new_memory, &mut node, &mut set_up);
+            if !restored::add_skips(self.data(), &mut node, &mut set_up) {
+                power_failure::skip_lost_ids(self.data(), has_new_memory, &mut node, &mut set_up);
+            }
         } else {
             // A standby and the nodes of a cluster get what they have lost from the others.
             power_failure::end_run(self.data());
+        }
+        if run.is_standby {
+            restored::unmark(self.data());
         }
         let simulated = power_failure::simulated_accounts(self, &state, &set_up);
         let producers = Producers::attach(self, &mut node, set_up, simulated, early)?;

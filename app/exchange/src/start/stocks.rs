@@ -74,9 +74,9 @@ fn check_new_file(text: &str, settings: &Settings) -> Result<()> {
          its {FILE_NAME}, or name a new folder with --data. If the file is lost, write one with `outcry docs \
          {FILE_NAME} > {FILE_NAME}`, and edit it until `{plan_command}` shows what you want"
     );
-    let (plan, _) = match next_start::plan_next_start(&config) {
+    let plan = match next_start::plan_next_start(&config) {
         Err(error) if error.is::<PlanError>() => bail!(refusal),
-        planned => planned?,
+        planned => planned?.proposed,
     };
     let is_upgrade = |command: &Command| matches!(command, Command::SetRules(_));
     ensure!(plan.is_new || plan.commands().all(is_upgrade), refusal);

@@ -4,7 +4,7 @@
 
 use std::path::{Path, PathBuf};
 
-use anyhow::Result;
+use anyhow::{Result, anyhow};
 use store::segment::{self, LogKind};
 use store::{Durable, DurableFacts, Error};
 
@@ -23,6 +23,28 @@ fn damaged(error: &anyhow::Error) -> Option<&Path> {
 /// Is it the event log that is damaged?
 pub fn is_event_log_damage(error: &anyhow::Error) -> bool {
     damaged(error).is_some_and(|file| LogKind::Events.is_segment_file(file))
+}
+
+/// The store's errors advise a restore. A restored node would vote with a log that lacks what it has acknowledged.
+pub fn with_advice_for_cluster(error: anyhow::Error) -> anyhow::Error {
+    let damage = error.chain().find_map(|cause| match cause.downcast_ref()? {
+        Error::Corrupt { file, offset, what } => {
+            Some(format!("{} is corrupt at offset {offset}: {what}", file.display()))
+        }
+        Error::Truncated { file, length, expected } => Some(format!(
+            "{} ends at offset {length} but should have {expected} bytes",
+            file.display()
+        )),
+        Error::MissingSegment { file, what, .. } => {
+            Some(format!("{} is missing: {what}", file.display()))
+        }
+        _ => None,
+    });
+    let Some(damage) = damage else { return error };
+    anyhow!(
+        "{damage}; replace this node: while the other nodes run, delete everything in its data folder except \
+         secret.key, and start it (see `outcry docs operate/cluster`)"
+    )
 }
 
 /// Was a segment of the command log cut short?

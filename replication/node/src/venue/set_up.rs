@@ -1,5 +1,7 @@
 //! Sends the commands that set up a venue.
 
+use std::borrow::BorrowMut;
+
 use anyhow::{Result, bail};
 use bus::{ExecutionTracker, Slot};
 use protocol::{Command, Event, RejectReason};
@@ -15,17 +17,18 @@ pub fn is_already_applied(reason: RejectReason) -> bool {
 
 /// The last commands of a set-up have passed their deadline.
 #[derive(Debug, thiserror::Error)]
-#[error("the changes of the configuration have expired on their way: start this node again")]
+#[error("the changes of the configuration have expired on their way")]
 pub struct SetUpExpired;
 
 /// Defines the venue. A repeated definition is rejected and changes nothing, so this can be run again after a
 /// crash. Any other rejection is an error. Each command keeps the deadline of its envelope.
 pub fn set_up(
-    mut admin: Slot,
+    mut admin: impl BorrowMut<Slot>,
     nonce: u64,
     venue: &[Command],
     mut poll_node: impl FnMut() -> Result<()>,
 ) -> Result<()> {
+    let admin: &mut Slot = admin.borrow_mut();
     let (genesis, others): (Vec<_>, Vec<_>) =
         venue.iter().cloned().partition(|it| matches!(it, Command::Genesis(_)));
     admin.join_after(&genesis, nonce, &mut poll_node)?;
@@ -33,9 +36,9 @@ pub fn set_up(
     let is_record = |command: &Command| matches!(command, Command::RecordConfiguration(_));
     let (changes, records) =
         others.split_at(others.iter().position(is_record).unwrap_or(others.len()));
-    let mut executions = ExecutionTracker::of(&admin);
-    execute(&mut admin, &mut executions, changes, &mut poll_node)?;
-    execute(&mut admin, &mut executions, records, &mut poll_node)
+    let mut executions = ExecutionTracker::of(admin);
+    execute(admin, &mut executions, changes, &mut poll_node)?;
+    execute(admin, &mut executions, records, &mut poll_node)
 }
 
 /// Sends the commands, and waits for their results.

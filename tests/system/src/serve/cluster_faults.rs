@@ -137,6 +137,22 @@ fn a_cluster_begins_from_a_backup_at_any_node() {
 }
 
 #[test]
+fn a_node_with_a_damaged_log_is_to_be_replaced_and_not_restored() {
+    let folder = tempfile::tempdir().unwrap();
+    let node = setting(folder.path(), 1, &peer_addresses());
+    node.begin_cluster();
+    node.start().stop();
+    let segment = store::segment::path(&node.data().join("log"), store::LogKind::Commands, 1);
+    let mut bytes = fs::read(&segment).unwrap();
+    bytes[..64].fill(7);
+    fs::write(&segment, bytes).unwrap();
+    let mut process = node.spawn();
+    assert!(!process.wait().success());
+    let said = process.output();
+    assert!(said.contains("replace this node") && !said.contains("backup"), "{said}");
+}
+
+#[test]
 fn only_a_cluster_that_was_begun_with_encryption_requires_it() {
     // `off` leaves the folders as the releases up to 0.11 did by default.
     for (at_first, expected) in [(None, "required"), (Some("off"), "preferred")] {

@@ -156,7 +156,8 @@ fn a_loan_keeps_the_setting_and_the_margin_in_the_account() {
     assert!(withdraw("81000").contains("81000"));
     server.stop();
     let edited = FILE.replace("short_sales = true", "short_sales = false");
-    assert_start_fails(&Setting::quiet(folder.path(), &edited), "account carol: it owes ACME");
+    let refusal = "`short_sales` of carol, which has a loan: the account owes ACME";
+    assert_start_fails(&Setting::quiet(folder.path(), &edited), refusal);
 }
 
 #[test]
