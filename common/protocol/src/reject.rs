@@ -26,9 +26,9 @@ reasons! {
         TransferNotPermitted = "the account may not deposit or withdraw",
         // Orders: shape.
         AccountMayNotTrade = "the account may not trade",
-        InvalidPrice = "the price is missing or too large",
-        InvalidQuantity = "the quantity is missing or too large",
-        InvalidStopPrice = "the stop price is missing or too large",
+        InvalidPrice = "the price is missing or too large" => "the price must be above 0, and at most 92,233,720,368",
+        InvalidQuantity = "the quantity is missing or too large" => "the quantity must be above 0, and at most 92,233,720,368",
+        InvalidStopPrice = "the stop price is missing or too large" => "the stop price must be above 0, and at most 92,233,720,368",
         InvalidClientOrderId = "the client order id is empty",
         UnsupportedCombination = "this combination of fields is not supported",
         OrderKindNotAllowed = "the instrument does not allow this order type",
