@@ -5,14 +5,15 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use engine::Engine;
 use marketdata::{History, Instrument, Market};
+use protocol::calendar::TradingCalendar;
 use protocol::command::{AccountName, RiskLimits, VenueLimits, account_permission};
 use protocol::futures::ContractDefinition;
 pub(super) use protocol::number::decimal as short;
 use protocol::short_sales::{LendingTerms, MarginCalled};
 use protocol::synthetic::SyntheticBook;
 use protocol::{
-    AccountId, Amount, AssetId, Event, InstrumentDefinition, InstrumentId, OrderId, Price,
-    Quantity, Side, Stamp,
+    AccountId, Amount, AssetId, Event, InstrumentDefinition, InstrumentId, InstrumentStatus,
+    OrderId, Price, Quantity, Side, Stamp,
 };
 
 use story::Story;
@@ -49,6 +50,9 @@ pub(super) struct VenueFacts {
     pub(super) lending_terms: BTreeMap<InstrumentId, LendingTerms>,
     /// The latest one for each account and currency, as far as this pass has seen it.
     pub(super) margin_calls: BTreeMap<(AccountId, AssetId), MarginCalled>,
+    calendars: BTreeMap<InstrumentId, TradingCalendar>,
+    /// The ends of the auctions that a trade outside of the volatility band has begun.
+    interrupted_until: BTreeMap<InstrumentId, Stamp>,
     /// The instrument whose auction ends in this command.
     uncrossing: Option<InstrumentId>,
 }
@@ -75,14 +79,28 @@ impl VenueFacts {
             Event::CommandBegan(_) => self.uncrossing = None,
             Event::AssetDefined(_)
             | Event::InstrumentDefined(_)
-            | Event::InstrumentStatusSet(_)
             | Event::TradingRulesSet(_)
             | Event::TradingDaySet(_)
             | Event::SourceTraded(_)
             | Event::Trade(_) => self.market.apply(event, stamp),
+            Event::InstrumentStatusSet(set) => {
+                if set.status != InstrumentStatus::VolatilityAuction {
+                    self.interrupted_until.remove(&set.instrument);
+                }
+                self.market.apply(event, stamp);
+            }
             Event::AuctionUncrossed(it) => {
                 self.uncrossing = Some(it.instrument);
                 self.market.apply(event, stamp);
+            }
+            Event::CalendarSet(set) => {
+                self.calendars.insert(set.instrument, TradingCalendar::weekly_in_utc(set.entries));
+            }
+            Event::TradingCalendarSet(set) => {
+                self.calendars.insert(set.instrument, set.calendar);
+            }
+            Event::TradingInterrupted(interruption) => {
+                self.interrupted_until.insert(interruption.instrument, interruption.until);
             }
             Event::SyntheticBookSet(set) => {
                 _ = self.synthetic_books.insert(set.instrument, set.book)
@@ -178,6 +196,22 @@ impl VenueFacts {
 
     pub(super) fn definition(&self, id: InstrumentId) -> Option<&InstrumentDefinition> {
         self.instrument(id).map(|instrument| &instrument.definition)
+    }
+
+    /// When the instrument's auction is scheduled to end. `None` if none runs, or if its end is not known.
+    pub(super) fn auction_end(&self, id: InstrumentId, now: Stamp) -> Option<Stamp> {
+        let instrument = self.instrument(id)?;
+        let status = instrument.definition.status;
+        if !status.is_auction() {
+            return None;
+        }
+        if status == InstrumentStatus::VolatilityAuction {
+            return self.interrupted_until.get(&id).copied();
+        }
+        // After the operator has ended a day early, the rest of its calendar has no effect.
+        let from = instrument.day.map_or(now, |day| day.begins.max(now));
+        let change = self.calendars.get(&id)?.next_change(from, |next| next != status)?;
+        Some(change.at)
     }
 
     /// `None` unless it is a contract.

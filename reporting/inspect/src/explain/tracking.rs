@@ -223,6 +223,7 @@ impl AuditTrail {
             better: better_levels(&book, side, self.price),
             status: facts.definition(instrument).map(|definition| definition.status),
             is_collecting: book.is_collecting(),
+            auction_end: facts.auction_end(instrument, engine.now()),
             free: engine.balance(self.request.account, facts.paying(instrument, side)).0,
             is_as_at_close: false,
         };

@@ -81,6 +81,7 @@ pub(super) struct BookContext {
     pub(super) better: (usize, Amount),
     pub(super) status: Option<InstrumentStatus>,
     pub(super) is_collecting: bool,
+    pub(super) auction_end: Option<Stamp>,
     pub(super) free: Amount,
     /// The command that closed the order did nothing else to the instrument that could explain the book.
     pub(super) is_as_at_close: bool,

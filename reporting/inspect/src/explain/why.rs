@@ -1,7 +1,10 @@
 //! The reasons why an order was not filled, derived from its audit trail. What the trail does not know is left out.
 
 use cli_support::text::count;
-use protocol::{Amount, CloseReason, Price, QuantityUnit, RejectReason, Side, TimeInForce};
+use protocol::date::second_text;
+use protocol::{
+    Amount, CloseReason, Price, QuantityUnit, RejectReason, SECOND_NS, Side, TimeInForce,
+};
 
 use super::book::is_within_limit;
 use super::facts::{VenueFacts, short};
@@ -48,7 +51,10 @@ fn while_open(trail: &AuditTrail, phase: OrderPhase) -> Vec<String> {
             vec!["an order for the close trades only in the closing auction".to_owned()]
         }
         OrderPhase::Waiting => vec![waiting(trail)],
-        OrderPhase::Working if trail.is_open() => vec!["it waits for the auction's end".to_owned()],
+        OrderPhase::Working if trail.is_open() => vec![auction_wait(trail)],
+        OrderPhase::Resting if trail.is_in_auction() => {
+            [auction_wait(trail)].into_iter().chain(ahead(trail)).collect()
+        }
         OrderPhase::Resting => resting(trail),
         _ => Vec::new(),
     }
@@ -69,6 +75,12 @@ impl AuditTrail {
         let is_released =
             self.last_open_phase == OrderPhase::Pending && self.is_working_order_filled;
         is_released || self.triggered_by.is_some()
+    }
+
+    /// Whether it is open, and the end of an auction decides what it gets.
+    fn is_in_auction(&self) -> bool {
+        let has_auction = self.book_context.status.is_some_and(|status| status.is_auction());
+        self.is_open() && (has_auction || self.request.time_in_force.is_for_auction())
     }
 
     /// The verb for an open order, or the one for a closed order.
@@ -202,18 +214,37 @@ fn waiting(trail: &AuditTrail) -> String {
     format!("{words}; {}", extreme_trade(trail, rises))
 }
 
+/// When the auction ends, and at which prices the order can trade then.
+fn auction_wait(trail: &AuditTrail) -> String {
+    let mut words = "it waits for the auction's end".to_owned();
+    if let Some(end) = trail.book_context.auction_end {
+        let time = second_text(end.0 / SECOND_NS).replace('T', " ");
+        words += &format!(", which is scheduled for {time} UTC");
+    }
+    if !trail.price.is_zero() {
+        words += &format!("; it can trade if the auction's price is {}", trail.limit_or_better());
+    }
+    words
+}
+
+/// The orders before it in the queue of its price level.
+fn ahead(trail: &AuditTrail) -> Option<String> {
+    let position = trail.position.as_ref().or(trail.last_position.as_ref())?;
+    let verb = trail.tense("is", "was");
+    if !position.ahead.is_empty() {
+        let orders = count(position.ahead.len(), "order");
+        Some(format!("{} in {orders} {verb} ahead of it", short(sum(&position.ahead))))
+    } else if trail.is_in_synthetic_book {
+        None
+    } else {
+        Some(format!("nothing {verb} ahead of it in its level"))
+    }
+}
+
 /// Describes the market while the order rested.
 fn resting(trail: &AuditTrail) -> Vec<String> {
     let mut reasons = Vec::from_iter(against_limit(trail));
-    if let Some(position) = trail.position.as_ref().or(trail.last_position.as_ref()) {
-        let verb = trail.tense("is", "was");
-        if !position.ahead.is_empty() {
-            let orders = count(position.ahead.len(), "order");
-            reasons.push(format!("{} in {orders} {verb} ahead of it", short(sum(&position.ahead))));
-        } else if !trail.is_in_synthetic_book {
-            reasons.push(format!("nothing {verb} ahead of it in its level"));
-        }
-    }
+    reasons.extend(ahead(trail));
     let (levels, better) = trail.book_context.better;
     if levels > 0 && trail.knows_book() {
         let verb = trail.tense("shows", "showed");
@@ -224,7 +255,8 @@ fn resting(trail: &AuditTrail) -> Vec<String> {
         ));
     }
     reasons.push(traded(trail));
-    if trail.is_in_synthetic_book {
+    // The rule is one of continuous trading.
+    if trail.is_in_synthetic_book && !trail.request.time_in_force.is_for_auction() {
         add_synthetic_rule(trail, &mut reasons);
     }
     reasons

@@ -28,7 +28,11 @@ pub(super) fn check(
     } else if let Some(obstacle) = view.status.obstacle().filter(|_| !sentences.is_empty()) {
         assert_eq!(sentences[0], obstacle, "{context}");
     }
-    if trail["place"].is_object() {
+    let is_for_auction = trail["timeInForce"] == "OPG" || trail["timeInForce"] == "CLS";
+    if trail["place"].is_object() && (view.status.is_auction() || is_for_auction) {
+        assert!(sentences[1].starts_with("it waits for the auction's end"), "{context}");
+        assert!(sentences.iter().all(|sentence| !sentence.contains("synthetic")), "{context}");
+    } else if trail["place"].is_object() {
         check_rule(&sentences, order, view, context);
     }
     for (step, auction) in steps(trail, "uncross").iter().zip(&order.auctions) {
