@@ -48,7 +48,9 @@ pub struct DrillReport<'a> {
 
 impl DrillReport<'_> {
     pub fn write(self, files: &[ReportFile]) -> Result<()> {
-        let faults = self.findings.iter().filter_map(|row| Some((row.began?, row.name.clone())));
+        let faults = self.findings.iter().filter_map(|row| {
+            Some(timeline::Action { time: row.began?, text: row.name.clone(), earlier_entries: 0 })
+        });
         let history = timeline::History {
             record: self.record,
             orders: self.orders,

@@ -89,9 +89,10 @@ impl Setup {
         } else {
             beyond(order.trigger, BEYOND_TRIGGER, is_up)
         };
+        let began = now();
         self.market.jump(&self.exchange, to)?;
         self.note(
-            now(),
+            began,
             format!("the price moves to {}, and back", decimal(self.market.instrument.price)),
         );
         self.market.jump(&self.exchange, from)?;

@@ -52,7 +52,7 @@ pub(super) struct FinishedRun {
     pub(super) gap: Option<&'static str>,
     pub(super) trace: Trace,
     pub(super) facts: Facts,
-    pub(super) actions: Vec<(Millis, String)>,
+    pub(super) actions: Vec<timeline::Action>,
     pub(super) output: Vec<(Millis, String)>,
     /// The start of the bot, and the start and the end of the fault.
     pub(super) started: Millis,

@@ -65,11 +65,12 @@ impl Setup {
         let funds =
             json!({ "account": account, "asset": contract.wallet, "amount": free.to_string() });
         if !free.is_zero() {
+            let began = now();
             // The bot may have used some of them in the meantime.
             if self.exchange.admin("POST", "withdrawals", &funds).is_err() {
                 return Ok(Attempt::NotYet("the bot's free funds could not be withdrawn"));
             }
-            self.note(now(), format!("the free funds of {} are withdrawn", decimal(free)));
+            self.note(began, format!("the free funds of {} are withdrawn", decimal(free)));
         }
         let risk = self.position_risk(&position)?;
         let limit = price_of(&risk["liquidationPrice"]).filter(|it| !it.is_zero());

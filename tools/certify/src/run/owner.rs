@@ -64,13 +64,15 @@ impl Setup {
         let began = now();
         // It is rejected if the bot has just closed the position by itself.
         let placed = self.owner_request(key, "POST", "order", &order).unwrap_or_default();
+        if placed["orderId"].is_u64() {
+            self.note(began, format!("the account's owner closes the {}", position.terms()));
+        }
         self.observer.update(&self.exchange)?;
         let Some(order) = placed["orderId"].as_u64().and_then(|id| self.observer.orders.get(&id))
         else {
             return Ok(Attempt::NotYet("the bot's position could not be closed"));
         };
         self.note_intervention(InterventionKind::Close, key.clone(), order.accepted);
-        self.note(began, format!("the account's owner closes the {}", position.terms()));
         Ok(Attempt::Done)
     }
 
@@ -92,13 +94,13 @@ impl Setup {
         let plain = self.exits(&position).into_iter().max_by_key(|order| order.is_stop);
         let (time, is_stop) = match (conditional, plain) {
             (Some(order), _) if self.has_rested(order.accepted) => {
+                self.note(now(), format!("the account's owner cancels {}", order.terms()));
                 let canceled = self.owner_request(
                     &order.key,
                     "DELETE",
                     "algoOrder",
                     &[("algoId", &order.id.to_string())],
                 );
-                self.note(now(), format!("the account's owner cancels {}", order.terms()));
                 self.observer.update(&self.exchange)?;
                 let ended =
                     canceled.ok().and(self.observer.conditional_orders[&order.id].ended.as_ref());
@@ -118,10 +120,11 @@ impl Setup {
 
     /// Returns the time of the cancel, or `None` if the order has just closed in another way.
     fn cancel(&mut self, order: &Order) -> Result<Option<Millis>> {
+        let began = now();
         if self.request_cancel(order).is_err() {
             return Ok(None);
         }
-        self.note(now(), format!("the account's owner cancels #{}", order.id));
+        self.note(began, format!("the account's owner cancels #{}", order.id));
         self.observer.update(&self.exchange)?;
         Ok(self.observer.orders[&order.id].closed)
     }

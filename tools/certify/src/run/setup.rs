@@ -21,6 +21,7 @@ use crate::record::Request;
 use crate::scenario::{Action, Scenario, WHOLE, rule_name};
 use crate::simulation::Stops;
 use crate::text::{Millis, now};
+use crate::timeline;
 use crate::truth::{CLOCK_STEP, Order};
 
 /// A bot that has canceled an order this recently may be about to replace it.
@@ -39,7 +40,7 @@ pub(super) struct Setup {
     pub(super) environment: Environment,
     pub(super) facts: Facts,
     /// What the steps have done, for the report.
-    pub(super) actions: Vec<(Millis, String)>,
+    pub(super) actions: Vec<timeline::Action>,
     /// The fills and the moves of the price, for the judge.
     pub(super) market_steps: Vec<(Millis, MarketStep)>,
     /// A step's `kill`, `start` or `restart`, until it is carried out.
@@ -149,8 +150,11 @@ impl Setup {
         Trace::of(record, orders, conditional_orders, &self.market_steps, *now)
     }
 
+    /// Adds an action to the timeline, after the traffic that the observer has read. So call it before the observer
+    /// reads the action's effects.
     pub(super) fn note(&mut self, time: Millis, text: String) {
-        self.actions.push((time, text));
+        let earlier_entries = self.observer.record.len();
+        self.actions.push(timeline::Action { time, text, earlier_entries });
     }
 
     pub(super) fn note_intervention(
@@ -190,20 +194,25 @@ impl Setup {
         Ok(Attempt::done_if(self.position()?.is_some(), NO_POSITION))
     }
 
-    pub(super) fn add_rule(&mut self, rule: &toml::Table) -> Result<()> {
+    pub(super) fn add_rule(&mut self, rule: &toml::Table, scenario: &Scenario) -> Result<()> {
         let time = now();
         let summary = self.exchange.add_rule(rule, self.market.instrument.name())?;
         let summary = summary.replace(&format!(" on lane {LANE}"), "").replace(" of bot", "");
-        let summary = match summary.strip_prefix("user") {
+        let mut summary = match summary.strip_prefix("user") {
             Some(rest) => format!("the bot's order reports{rest}"),
             None => summary,
         };
+        let mut removed = scenario.steps.iter().flat_map(|step| &step.remove);
+        // The step can come before the rule's own end.
+        if removed.any(|name| name == rule_name(rule)) {
+            summary = summary.replace(", for ", ", for at most ");
+        }
         self.note(time, format!("the fault {} begins: {summary}", rule_name(rule)));
         Ok(())
     }
 
     pub(super) fn remove_rule(&mut self, name: &str) -> Result<()> {
-        self.note(now(), format!("the fault {name} ends"));
+        self.note(now(), format!("the scenario ends the fault {name}"));
         self.exchange.remove_rule(name)
     }
 

@@ -110,7 +110,7 @@ impl<'a> Steps<'a> {
             return Ok(());
         }
         (self.has_rules, self.last) = (true, now());
-        self.scenario.initial_rules().try_for_each(|it| setup.add_rule(it))
+        self.scenario.initial_rules().try_for_each(|rule| setup.add_rule(rule, self.scenario))
     }
 
     /// Whether the next step has been waiting for the bot for this long.
@@ -179,7 +179,7 @@ impl<'a> Steps<'a> {
         step.remove.iter().try_for_each(|name| setup.remove_rule(name))?;
         for name in &step.add {
             let mut rules = self.scenario.rules.iter().filter(|it| rule_name(it) == name);
-            rules.try_for_each(|rule| setup.add_rule(rule))?;
+            rules.try_for_each(|rule| setup.add_rule(rule, self.scenario))?;
         }
         let is_reaction = step.when.is_some() && step.after.0 == 0 && step.add.is_empty();
         Ok(Some(if is_reaction { trigger.time } else { started }))

@@ -1,15 +1,19 @@
 //! The rows of a report's timeline: what happened beside what the bot sent and was told.
 
+mod facts;
+#[cfg(test)]
+mod tests;
+
 use std::collections::{HashMap, HashSet};
 
 use cli_support::text::{count, decimal, one_line};
 use serde::Serialize;
 use serde_json::Value;
 
-use crate::positions::{ConditionalOrder, ConditionalOrders};
 use crate::record::{Closer, Dialect, Entry, Event, Kind, Request, Response, USER_STREAM};
 use crate::text::Millis;
-use crate::truth::{Order, Orders};
+pub(crate) use facts::{Action, History};
+use facts::{Fact, facts};
 
 /// The rows that are shown before and after the first mistake, or else the start of the fault.
 const ROWS_BEFORE: usize = 60;
@@ -33,17 +37,6 @@ const SHOWN_PARAMS: [&str; 14] = [
     "beginSeqNo",
 ];
 
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct History<'a> {
-    pub(crate) record: &'a [Entry],
-    pub(crate) orders: &'a Orders,
-    pub(crate) conditional_orders: &'a ConditionalOrders,
-    pub(crate) actions: &'a [(Millis, String)],
-    pub(crate) exits: &'a [(Millis, String)],
-    /// The start of the bot.
-    pub(crate) started: Millis,
-}
-
 /// It is written like this into the JSON report.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -61,25 +54,15 @@ pub(crate) struct Row {
     pub(crate) is_mistake: bool,
     /// The number of equal rows that followed, and that this one stands for.
     pub(crate) repeats: usize,
+    /// For a row of traffic, the index in the record of the last entry that it shows.
+    #[serde(skip)]
+    pub(crate) last_entry: usize,
 }
 
 /// The rows around the entry `mistake`, or else around the time at which the fault `began`.
 pub(crate) fn rows(history: History<'_>, began: Option<Millis>, mistake: Option<u64>) -> Vec<Row> {
-    let mut rows = Vec::new();
     let happened = |time, happened: String| Row { time, happened, ..Row::default() };
-
-    let actions = history.actions.iter().cloned();
-    rows.extend(actions.map(|(time, text)| Row { is_fault: true, ..happened(time, text) }));
-    let lives = history.conditional_orders.values().flat_map(conditional_life);
-    let lives = lives.chain(history.orders.values().flat_map(life));
-    rows.extend(lives.map(|(time, text)| happened(time, text)));
-    rows.extend(
-        history
-            .exits
-            .iter()
-            .map(|(time, status)| happened(*time, format!("the bot ends ({status})"))),
-    );
-    let mut rows = without_repeats(merged(traffic(history.record, mistake), rows));
+    let mut rows = without_repeats(merged(traffic(history.record, mistake), facts(history)));
     let first_of_fault = || rows.iter().position(|it| Some(it.time) >= began);
     let center = rows.iter().position(|it| it.is_mistake).or_else(first_of_fault).unwrap_or(0);
     let left_out = |rows: &[Row]| {
@@ -91,17 +74,25 @@ pub(crate) fn rows(history: History<'_>, began: Option<Millis>, mistake: Option<
     all.map(|it| Row { time: it.time.saturating_sub(history.started), ..it }).collect()
 }
 
-/// Within a millisecond, a request comes before what happens, and that before the news of it.
-fn merged(traffic: Vec<Row>, mut facts: Vec<Row>) -> Vec<Row> {
-    facts.sort_by_key(|it| it.time);
-    let (mut rows, mut facts) = (Vec::new(), facts.into_iter().peekable());
+/// Puts each fact before the traffic that follows it.
+fn merged(traffic: Vec<Row>, facts: Vec<Fact>) -> Vec<Row> {
+    let mut rows = Vec::new();
+    let mut facts = facts.into_iter().peekable();
+    let row_of = |fact: Fact| Row {
+        time: fact.time,
+        happened: fact.text,
+        is_fault: fact.is_action,
+        ..Row::default()
+    };
     for row in traffic {
-        let is_earlier =
-            |it: &Row| it.time < row.time || it.time == row.time && row.sent.is_empty();
-        rows.extend(std::iter::from_fn(|| facts.next_if(is_earlier)));
+        while let Some(fact) = facts.next_if(|fact| fact.earlier_entries <= row.last_entry) {
+            // A fact that a query has found comes before that query's row, which has the time of the request.
+            rows.push(row_of(Fact { time: fact.time.min(row.time), ..fact }));
+        }
         rows.push(row);
     }
-    rows.into_iter().chain(facts).collect()
+    rows.extend(facts.map(row_of));
+    rows
 }
 
 /// Merges polling: a row that equals one of those since the last change is only counted.
@@ -129,49 +120,17 @@ fn without_repeats(rows: Vec<Row>) -> Vec<Row> {
     kept
 }
 
-fn life(order: &Order) -> Vec<(Millis, String)> {
-    let id = order.id;
-    let origin = if order.is_liquidation() { "liquidates the position" } else { "is accepted" };
-    let mut events = vec![(order.accepted, format!("#{id} {origin}: {}", order.terms()))];
-    events.extend(order.fills.iter().enumerate().map(|(at, it)| {
-        let verb = if order.status == "FILLED" && at + 1 == order.fills.len() {
-            "filled"
-        } else {
-            "partly filled"
-        };
-        let mut text =
-            format!("#{id} is {verb}: {} at {}", decimal(it.quantity), decimal(it.price));
-        text.extend(
-            order.changes().get(at).map(|it| format!("; the position is {}", decimal(it.after))),
-        );
-        (it.time, text)
-    }));
-    let closed = order.closed.filter(|_| order.status != "FILLED");
-    events.extend(closed.map(|time| (time, format!("#{id} is {}", order.status.to_lowercase()))));
-    events
-}
-
-fn conditional_life(order: &ConditionalOrder) -> Vec<(Millis, String)> {
-    let name = format!("conditional order {}", order.id);
-    let mut events = vec![(order.accepted, format!("{name} is accepted: {}", order.terms()))];
-    events.extend(
-        order
-            .ended
-            .iter()
-            .map(|(time, status)| (*time, format!("{name} is {}", status.to_lowercase()))),
-    );
-    events
-}
-
 fn traffic(record: &[Entry], mistake: Option<u64>) -> Vec<Row> {
     let mut rows: Vec<Row> = Vec::new();
     // For each request: itself, and the index of its row.
     let mut requests: HashMap<u64, (&Request, usize)> = HashMap::new();
+    // The index of the last row with a request that changes an order.
+    let mut last_change = None;
     let (mut sockets, mut streams, mut responded) =
         (HashMap::new(), HashSet::new(), HashSet::new());
-    for entry in record {
-        let mut row =
-            Row { time: entry.time, is_mistake: Some(entry.number) == mistake, ..Row::default() };
+    for (last_entry, entry) in record.iter().enumerate() {
+        let is_mistake = Some(entry.number) == mistake;
+        let mut row = Row { time: entry.time, is_mistake, last_entry, ..Row::default() };
         match &entry.kind {
             Kind::Open { path } => {
                 let dialect = Dialect::of(path);
@@ -183,6 +142,9 @@ fn traffic(record: &[Entry], mistake: Option<u64>) -> Vec<Row> {
             }
             Kind::Request(request) => {
                 requests.insert(entry.number, (request, rows.len()));
+                if request.sends_order() || request.cancels_order() {
+                    last_change = Some(rows.len());
+                }
                 row.sent = request_text(request);
             }
             Kind::Response(response) => {
@@ -193,9 +155,9 @@ fn traffic(record: &[Entry], mistake: Option<u64>) -> Vec<Row> {
                     continue;
                 }
                 describe_response(response, &mut row);
-                // A prompt response to a query shares the row of its request.
-                let is_query = !request.places_order() && !request.cancels_order();
-                if is_query && rows[at].told.is_empty() && entry.time < rows[at].time + 100 {
+                // A prompt response to a query shares the row of its request, unless it may show what a later row did.
+                let is_prompt = rows[at].told.is_empty() && entry.time < rows[at].time + 100;
+                if is_prompt && last_change.is_none_or(|change| change < at) {
                     let Row { time, sent, is_mistake, .. } = std::mem::take(&mut rows[at]);
                     rows[at] = Row { time, sent, is_mistake: is_mistake || row.is_mistake, ..row };
                     continue;
@@ -327,61 +289,5 @@ fn describe_event(event: &Event, row: &mut Row) {
             row.happened = rule.iter().map(|it| format!("rule {it} acts")).collect();
             row.told = text;
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use serde_json::json;
-
-    use super::*;
-
-    #[test]
-    fn a_futures_account_shows_its_position() {
-        let account = json!({ "positions": [{ "positionAmt": "-0.020" }] });
-        assert_eq!(result_text(&account), "position -0.02");
-        assert_eq!(result_text(&json!({ "positions": [] })), "no position");
-    }
-
-    #[test]
-    fn an_order_appears_between_its_request_and_its_response_and_polling_is_counted() {
-        let request = |method| json!({ "kind": "request", "method": method });
-        let response = |request, status, body| json!({ "kind": "response", "request": request, "status": status, "body": body, "delivered": true });
-        let entries = [
-            request("order.place"),
-            response(1, 504, json!({ "code": -1007, "msg": "Timeout" })),
-            request("time"),
-            response(3, 200, json!({})),
-            request("time"),
-            response(5, 200, json!({})),
-            request("order.place"),
-        ];
-        let entry = |(mut fields, number): (Value, u64)| {
-            (fields["number"], fields["time"]) = (number.into(), 1_005.into());
-            serde_json::from_value(fields).unwrap()
-        };
-        let record: Vec<Entry> = entries.into_iter().zip(1..).map(entry).collect();
-        let orders = Orders::from([(7, Order { id: 7, accepted: 1_005, ..Order::default() })]);
-        let history = History {
-            record: &record,
-            orders: &orders,
-            conditional_orders: &ConditionalOrders::new(),
-            actions: &[],
-            exits: &[],
-            started: 1_000,
-        };
-        let rows = rows(history, None, Some(7));
-        let shown = rows
-            .iter()
-            .map(|it| (it.happened.get(..2).unwrap_or(""), &*it.sent, &*it.told, it.repeats));
-        let expected = [
-            ("", "order.place", "", 0),
-            ("#7", "", "", 0),
-            ("", "", "order.place: -1007 Timeout", 0),
-            ("", "time", "OK", 1),
-            ("", "order.place", "", 0),
-        ];
-        assert_eq!(shown.collect::<Vec<_>>(), expected);
-        assert_eq!((rows[4].time, rows[4].is_mistake), (5, true));
     }
 }
