@@ -73,7 +73,7 @@ impl DrillReport<'_> {
             of_drill: Some((self.status, self.conclusion)),
             facts: self.facts,
             drill_html: self.faults_html,
-            drill_fields: vec![("conditions", self.conditions), ("faults", self.faults_json)],
+            json_fields: vec![("conditions", self.conditions), ("faults", self.faults_json)],
             command: self.command,
             verdicts: self.findings.iter().map(verdict).collect(),
             is_strict: self.is_strict,

@@ -74,7 +74,7 @@ pub fn certify(options: &Certify, signals: &Signals, out: &mut dyn Write) -> Res
         planned: scenarios.len() * options.seeds as usize,
         has_several_seeds: options.seeds > 1,
         is_strict: options.strict,
-        ..Report::default()
+        ..Report::dated(text::now())
     };
     let (began, position) =
         (text::now(), |name: &str| scenarios.iter().position(|it| it.name == name));

@@ -19,7 +19,7 @@ pub(super) fn document(report: &Report) -> String {
         "durationMs": report.duration,
         "scenarios": report.verdicts.iter().map(scenario).collect::<Vec<_>>(),
     });
-    for (name, value) in &report.drill_fields {
+    for (name, value) in &report.json_fields {
         document[*name] = value.clone();
     }
     format!("{document:#}\n")

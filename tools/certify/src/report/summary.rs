@@ -6,7 +6,8 @@ use bot_runner::problems::Problem;
 use bot_runner::run_files::kept_text;
 use cli_support::text::count;
 use html_page::Fact;
-use serde_json::Value;
+use protocol::date::second_text;
+use serde_json::{Value, json};
 
 use crate::judge::Outcome;
 use crate::request_kind::RequestKind;
@@ -23,11 +24,12 @@ const RANDOM_BOT: &str = "The bot differs by itself: it placed other orders in t
 pub(crate) struct Report {
     /// The status and the conclusion of a drill, which has its own rules for them.
     pub(crate) of_drill: Option<(Status, String)>,
-    /// What a drill has tested.
+    /// What was tested.
     pub(crate) facts: Vec<Fact>,
-    /// What a drill adds to the top of the page, and to the JSON document.
+    /// What a drill adds to the top of the page.
     pub(crate) drill_html: String,
-    pub(crate) drill_fields: Vec<(&'static str, Value)>,
+    /// Further fields of the JSON document.
+    pub(crate) json_fields: Vec<(&'static str, Value)>,
     /// The bot's command line.
     pub(crate) command: String,
     pub(crate) verdicts: Vec<Verdict>,
@@ -47,6 +49,20 @@ pub(crate) struct Report {
 }
 
 impl Report {
+    /// An empty report of a run that this version of the program begins at this time.
+    pub(crate) fn dated(began: Millis) -> Report {
+        let date = second_text(began / 1_000) + "Z";
+        let version = env!("CARGO_PKG_VERSION");
+        Report {
+            facts: vec![
+                Fact::new("Date", &date),
+                Fact::new("Version", &format!("outcry {version}")),
+            ],
+            json_fields: vec![("conditions", json!({ "date": date, "version": version }))],
+            ..Report::default()
+        }
+    }
+
     pub(crate) fn status(&self) -> Status {
         match self.of_drill {
             Some((status, _)) => status,

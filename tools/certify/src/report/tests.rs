@@ -96,3 +96,14 @@ fn equal_failures_of_several_seeds_are_one_line() {
     ];
     assert_eq!(report.remarks(), expected);
 }
+
+#[test]
+fn a_report_has_its_date_and_the_version() {
+    let report = Report::dated(1_709_251_200_000);
+    let version = env!("CARGO_PKG_VERSION");
+    let facts = format!("<dt>Date<dd>2024-03-01T00:00:00Z<dt>Version<dd>outcry {version}");
+    assert!(html::page(&report).contains(&facts));
+    let document: Value = serde_json::from_str(&json::document(&report)).unwrap();
+    assert_eq!(document["conditions"]["date"], "2024-03-01T00:00:00Z");
+    assert_eq!(document["conditions"]["version"], version);
+}
