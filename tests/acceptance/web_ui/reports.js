@@ -36,6 +36,27 @@ async function checkZoom(page) {
   assert.ok((await page.locator('.test-date').count()) > 0, 'the test date is not marked');
 }
 
+/** The pointer shows a sample with its own time, and at the edges the first and the last one. */
+async function checkEnds(page) {
+  const chart = page.locator('svg.plot').first();
+  await chart.scrollIntoViewIfNeeded();
+  const { x, y, width, height } = await chart.boundingBox();
+  const rows = JSON.parse(await page.locator('[data-style=own]').getAttribute('data-rows'));
+  const timeText = ([time]) => new Date(time).toISOString().slice(0, 19).replace('T', ' ');
+  async function shownAt(offset) {
+    await page.mouse.move(x + offset, y + height / 2);
+    const [time, value] = await page.locator('.pointer text').allTextContents();
+    const sample = rows.findLast((row) => timeText(row) === time);
+    assert.ok(sample, `there is no sample at ${time}`);
+    assert.ok(Math.abs(Number(value.replace(/[^\d.]/g, '')) - sample[1]) <= 0.01, value);
+    return time;
+  }
+  assert.equal(await shownAt(1), timeText(rows[0]));
+  await shownAt(width * 0.37);
+  assert.equal(await shownAt(width - 1), timeText(rows.at(-1)));
+  await picture(page, `backtest-end-${page.viewportSize().width}`);
+}
+
 async function checkCandles(page) {
   const fill = page.locator('svg.plot path.buy').first();
   await fill.click({ force: true });
@@ -90,6 +111,7 @@ for (const [size, theme] of LOOKS) {
   const page = await browse(size, theme);
   await open(page, single, `backtest-${size}-${theme}`);
   await checkZoom(page);
+  await checkEnds(page);
   await checkCandles(page);
   await open(page, comparison, `comparison-${size}-${theme}`);
   await checkComparison(page);

@@ -22,6 +22,8 @@ const DRAG_MIN = 6;
 const SPAN_MIN = 1 / 200;
 /** The axis of rates goes on by this factor, so that no point lies on its edge. */
 const RATE_MARGIN = 1.15;
+/** A pixel can cover many samples. This near to an edge, the pointer shows the first or the last one. */
+const EDGE_REACH = 4;
 /** The distance of spans below their chart. */
 const SPAN_OFFSET = 4;
 
@@ -147,6 +149,31 @@ function drawSeries(area, { style, shape, rows }, { intervalMs }, { x, y, height
   if (shape === 'points') draw(points.map((point) => `M${point}h0`).join(''), 'dots');
 }
 
+/** @param {Series} series */
+const isContinuous = ({ shape }) => shape === 'line' || shape === 'area';
+
+/** The time of the shown sample that is nearest to a share of the width. @param {Chart} chart @param {number} share */
+function nearestSample({ group: { axis, span }, series }, share) {
+  const position = span.start + share * span.length;
+  const distance = (/** @type {number} */ time) => Math.abs(axis.positionOf(time) - position);
+  const times = series.filter(isContinuous).flatMap(({ rows }) => rows.map(([time]) => time));
+  const shown = times.filter((time) => time >= span.from && time <= span.to);
+  // The samples around closed hours have one position, so the pointer's side of it decides.
+  const bySide = (/** @type {number} */ one, /** @type {number} */ other) =>
+    share > 0 && axis.positionOf(one) <= position ? other - one : one - other;
+  return shown.sort((one, other) => distance(one) - distance(other) || bySide(one, other))[0];
+}
+
+/** The place whose values are shown. @param {Chart} chart @param {number} offset of the pointer @param {number} width */
+function pointedPlace(chart, offset, width) {
+  const { axis, span, hasDates } = chart.group;
+  const share = Math.min(Math.max(offset, 0), width - 0.01) / width;
+  const place = axis.snap(axis.placeAt(span.start + share * span.length));
+  if (!hasDates) return place;
+  if (offset <= EDGE_REACH) return nearestSample(chart, 0) ?? place;
+  return nearestSample(chart, offset >= width - EDGE_REACH ? 1 : share) ?? place;
+}
+
 /** The place, and the value of each series there. @param {Chart} chart @param {number} place */
 function valueTexts({ group, unit, series: all }, place) {
   const texts = [group.axis.text(place)];
@@ -158,8 +185,7 @@ function valueTexts({ group, unit, series: all }, place) {
       if (rows.some(([from, to]) => from <= place && place < to)) texts.push(name);
       continue;
     }
-    const isContinuous = shape === 'line' || shape === 'area';
-    const found = isContinuous ? rows.filter(([at]) => at <= place).slice(-1) : rows.filter(([at]) => at === place);
+    const found = isContinuous(series) ? rows.filter(([at]) => at <= place).slice(-1) : rows.filter(([at]) => at === place);
     texts.push(...found.map(([, value]) => (name ? `${name}: ` : '') + unit.text(value)));
   }
   return texts;
@@ -170,8 +196,7 @@ function showValues(chart, event) {
   hideValues();
   const { axis, span } = chart.group;
   const { left, width, height } = chart.svg.getBoundingClientRect();
-  const share = Math.min(Math.max(event.clientX - left, 0), width - 0.01) / width;
-  const place = axis.snap(axis.placeAt(span.start + share * span.length));
+  const place = pointedPlace(chart, event.clientX - left, width);
   const x = ((axis.positionOf(place) - span.start) / span.length) * width;
   const hasCandles = chart.series.some(({ shape }) => shape === 'candles');
   const texts = hasCandles ? candleTexts(chart, place) : valueTexts(chart, place);

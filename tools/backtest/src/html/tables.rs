@@ -11,6 +11,8 @@ use crate::outcome::{Outcome, part_name, span_text};
 
 /// The number of rows that are shown at each end of a long table.
 const END_ROWS: usize = 250;
+/// A table with more rows gets a box in which it scrolls.
+const UNSCROLLED_ROWS_MAX: usize = 30;
 
 /// A column whose name begins with `>` holds numbers.
 fn table<T>(
@@ -37,9 +39,15 @@ fn table<T>(
         let (width, count) = (columns.len(), grouped(left_out.len()));
         format!("<tr><td class=\"none\" colspan=\"{width}\">Left out here: {count}. --json lists them.\n")
     });
+    // Many systems hide the scroll bar, so the box alone would look like the whole table.
+    let (height, hint) = if rows.len() > UNSCROLLED_ROWS_MAX {
+        (" long", "<small>Scroll the table to see its other rows.</small>\n")
+    } else {
+        ("", "")
+    };
     format!(
-        "<h2>{title} <span class=\"none\">{}</span></h2>\n<div class=\"rows\" tabindex=\"0\" role=\"region\" aria-label=\"{title}\"><table>\
-         <thead><tr>{}</thead>\n{}</table></div>\n",
+        "<h2>{title} <span class=\"none\">{}</span></h2>\n<div class=\"rows{height}\" tabindex=\"0\" role=\"region\" aria-label=\"{title}\"><table>\
+         <thead><tr>{}</thead>\n{}</table></div>\n{hint}",
         grouped(rows.len()),
         head.collect::<String>(),
         first.iter().map(row).chain(gap).chain(last.iter().map(row)).collect::<String>()
@@ -196,4 +204,18 @@ pub(super) fn rejections(outcome: &Outcome) -> String {
             grouped(it.count),
         ]
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_table_shows_all_its_rows_or_says_that_it_scrolls() {
+        for (count, scrolls) in [(17, false), (UNSCROLLED_ROWS_MAX + 1, true)] {
+            let html = table("Fills", &["Order"], &vec![0; count], |_| vec![String::new()]);
+            assert_eq!(html.contains("class=\"rows long\""), scrolls);
+            assert_eq!(html.contains("Scroll the table"), scrolls);
+        }
+    }
 }
