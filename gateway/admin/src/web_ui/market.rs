@@ -39,5 +39,6 @@ fn write_row(instrument: &Instrument, json: &mut Json) {
     }
     if let Some(day) = &instrument.day {
         write_trading_day(json, day);
+        json.flag_field("hasClosingAuction", day.is_in_final_auction || day.final_auction.0 > 0);
     }
 }

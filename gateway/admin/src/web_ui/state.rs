@@ -98,6 +98,8 @@ struct NotTrading {
 
 #[derive(Debug, Default)]
 struct Watch {
+    /// The time of the first sample.
+    started: Option<Stamp>,
     /// The number of commands executed up to the last sample.
     executed: Option<u64>,
     counts: VecDeque<u64>,
@@ -127,6 +129,7 @@ impl Watch {
         options: &Options,
     ) {
         let now = core.now();
+        self.started.get_or_insert(now);
         self.count(core, now);
         let has_changed = self.compare(cluster.as_ref(), now) | self.read_statuses(core);
         let clock = gateway_core::mirror::clock(&core.views.host).ok();
@@ -216,6 +219,7 @@ impl Watch {
     ) {
         json.text_field("e", "state");
         json.time_field("E", self.counted);
+        json.optional_field("startTime", self.started, Json::time_field);
         json.number_field("sequence", sequence);
         json.array_field("executed", |json| self.counts.iter().for_each(|it| json.number(*it)));
         json.objects_field("statuses", &self.statuses, |json, entry| {

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use methods::Method;
 use protocol::command::{ClientOrderId, LISTED_ORDERS_MAX, ListedOrder, OrderRequest, OrderTerms};
-use protocol::futures::NewAlgoOrder;
+use protocol::futures::{AlgoKind, NewAlgoOrder};
 use protocol::{
     AccountId, Command, InstrumentId, OrderId, OrderKind, Price, Quantity, QuantityUnit,
     RejectReason, Side, Stamp, TimeInForce,
@@ -157,6 +157,8 @@ pub struct RequestSummary {
 struct OrderDetails {
     side: Side,
     kind: OrderKind,
+    /// Present for a conditional order of a contract. `kind` is then that of the order that it would place.
+    algo_kind: Option<AlgoKind>,
     time_in_force: TimeInForce,
     quantity_unit: QuantityUnit,
     quantity: Quantity,
@@ -174,6 +176,7 @@ impl OrderDetails {
         OrderDetails {
             side,
             kind,
+            algo_kind: None,
             time_in_force: request.time_in_force,
             quantity_unit,
             quantity,
@@ -238,7 +241,11 @@ impl RequestSummary {
                     stop_price: it.trigger_price,
                     ..OrderRequest::EMPTY
                 };
-                new(&request, &OrderTerms::NONE)
+                let placed = OrderDetails::of(&request, &OrderTerms::NONE);
+                RequestSummary {
+                    details: Some(OrderDetails { algo_kind: Some(it.kind), ..placed }),
+                    ..known(it.instrument, OrderId::NONE, it.client_algo_id)
+                }
             }
             Command::ModifyContractOrder(it) => RequestSummary {
                 new_quantity: it.quantity,
@@ -286,7 +293,7 @@ impl RequestSummary {
         symbol.into_iter().for_each(|symbol| add("symbol", symbol.to_owned()));
         if let Some(it) = self.details {
             add("side", it.side.as_str().to_owned());
-            add("type", it.kind.as_str().to_owned());
+            add("type", it.algo_kind.map_or(it.kind.as_str(), AlgoKind::as_str).to_owned());
             if it.time_in_force.needs_trading_days() {
                 add("timeInForce", it.time_in_force.as_str().to_owned());
             }

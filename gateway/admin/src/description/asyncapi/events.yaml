@@ -365,6 +365,7 @@ components:
       properties:
         e: { type: string }
         E: { $ref: "#/components/schemas/Time" }
+        startTime: { type: integer, description: When this gateway started. It counts rejected requests from then on }
         sequence: { type: integer }
         executed: { type: array, items: { type: integer } }
         statuses: { type: array, items: { type: object }, description: "`symbol` and `status` of up to 1,000 symbols that do not trade; `opens` says when a closed one opens" }
