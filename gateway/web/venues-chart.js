@@ -32,7 +32,11 @@ export const chart = h(
   h('div', { class: 'venue-chart' }, canvas),
 );
 
-export const clearChart = () => series.clear();
+export function clearChart() {
+  series.clear();
+  fill(legend);
+  canvas.getContext('2d')?.reset();
+}
 
 /** @param {string} name @param {Sample[]} samples */
 export function setSamples(name, samples) {

@@ -11,6 +11,8 @@ const canvas = /** @type {HTMLCanvasElement} */ (
 );
 export const depthChart = h('div', { class: 'venue-chart venue-depth' }, canvas);
 
+export const clearDepth = () => canvas.getContext('2d')?.reset();
+
 /** @param {{ bids: Level[], asks: Level[] }} book */
 export function drawDepth(book) {
   const prepared = prepareCanvas(canvas);

@@ -2,7 +2,7 @@
 import { $, draw, exact, fill, grouped, h, on, placesOf, set, setAttr, signed, size } from './base.js';
 import { ApiError, get } from './net.js';
 import { addSamples, chart, clearChart, drawChart, setSamples } from './venues-chart.js';
-import { depthChart, drawDepth } from './venues-depth.js';
+import { clearDepth, depthChart, drawDepth } from './venues-depth.js';
 import { S, instrument, isStock } from './state.js';
 
 const POLL_MS = 1000;
@@ -47,7 +47,8 @@ const symbols = /** @type {HTMLSelectElement} */ (
 );
 const title = h('h1', {}, 'Venues');
 const list = h('div', { class: 'venues num' });
-const status = h('p', { class: 'hint', role: 'status' }, 'Loading the order books.');
+const LOADING = 'Loading the order books.';
+const status = h('p', { class: 'hint', role: 'status' }, LOADING);
 const hint = h(
   'p',
   { class: 'hint', hidden: true },
@@ -221,7 +222,7 @@ async function poll() {
     draw(drawVenues);
   } catch (error) {
     // The connection status shows any other failure.
-    if (!(error instanceof ApiError) || !symbol) return;
+    if (!(error instanceof ApiError) || !symbol || asked !== symbol) return;
     set(status, `The order books are not available: ${error.message}`);
     status.hidden = false;
   }
@@ -262,7 +263,14 @@ function chooseSymbol(name) {
   polledAt = '';
   polledTime = 0;
   set(title, `Venues: ${name}`);
+  // The previous symbol's figures must not stay under this title, even if the next load fails.
+  sources = [];
+  consolidated = null;
+  for (const part of [list, note, ladder]) fill(part);
   clearChart();
+  clearDepth();
+  set(status, LOADING);
+  status.hidden = false;
   void poll();
 }
 
