@@ -1,6 +1,6 @@
 // The Faults view: the fault rules, their recent hits, and the form that adds a rule.
 import { $, arrange, attempt, clock, draw, emit, fill, grouped, h, on, plural, set, setAttr } from './base.js';
-import { activeCount, hitDetails, recentHits, removeRules, rules } from './faults.js';
+import { activeCount, addToLackingNodes, hitDetails, recentHits, removeRules, rules } from './faults.js';
 import { coverage, nodesText } from './nodes.js';
 import { BLANK, find } from './orders.js';
 import { ruleForm } from './rule-form.js';
@@ -16,7 +16,7 @@ const hitList = h('ol', { class: 'log hits num' });
 const noHits = h('p', { class: 'explanation' }, 'No rule has changed a request or a message yet.');
 const content = h('div', { class: 'faults', hidden: true });
 
-/** @typedef {{ row: HTMLElement, state: HTMLElement, counts: HTMLElement, summary: HTMLElement }} RuleRow */
+/** @typedef {{ row: HTMLElement, state: HTMLElement, counts: HTMLElement, summary: HTMLElement, add: HTMLElement }} RuleRow */
 /** @type {Map<string, RuleRow>} */
 let ruleRows = new Map();
 /** @type {Map<Hit, HTMLElement>} */
@@ -85,17 +85,22 @@ function ruleRow(name) {
   const [counts, summary] = [h('span', { class: 'dim num' }), h('p')];
   const properties = { class: 'small', 'aria-label': 'Remove ' + name, onclick: () => remove(name) };
   const title = h('div', {}, h('b', {}, name), state, counts);
-  const row = h('li', { class: 'rule' }, title, summary, h('button', properties, 'Remove'));
-  return { row, state, counts, summary };
+  const add = h('button', { class: 'small add' });
+  const row = h('li', { class: 'rule' }, title, summary, h('button', properties, 'Remove'), add);
+  return { row, state, counts, summary, add };
 }
 
 /** @param {RuleRow} it @param {ClusterRule} rule */
-function write(it, { ended, hit, matched, summary, nodes }) {
+function write(it, rule) {
+  const { ended, hit, matched, summary, nodes, lackingNodes } = rule;
   setAttr(it.state, 'data-state', ended ? 'starting' : 'warn');
   const where = S.state?.nodes ? ` on ${nodesText(nodes)}` : '';
   set(it.state.lastChild, ended ? 'Ended' : 'Active' + where);
   set(it.counts, `${plural(hit, 'hit')}, ${grouped(matched)} matched`);
   set(it.summary, summary);
+  it.add.hidden = ended || !lackingNodes.length;
+  set(it.add, it.add.hidden ? '' : `Add to ${nodesText(lackingNodes)}`);
+  it.add.onclick = () => attempt(errorText, () => addToLackingNodes(rule));
   return it;
 }
 

@@ -34,13 +34,18 @@ async function changeNodes(change, nodes) {
   });
 }
 
-/** A rule belongs to one node, and a bot may use any, so each gets it. @param {string} name @param {object} rule */
-export function addRule(name, rule) {
+/** A rule belongs to one node, and a bot may use any, so by default each gets it. @param {string} name @param {object} rule */
+export function addRule(name, rule, nodes = runningNodes()) {
   const add = async (/** @type {number} */ node) => {
     await nodeAdmin(node, pathOf(name), { method: 'PUT', body: rule });
     loaded.delete(`${node} ${name}`);
   };
-  return changeNodes(add, runningNodes());
+  return changeNodes(add, nodes);
+}
+
+/** Gives a rule to the nodes that lack it. The others keep their counts. @param {ClusterRule} rule */
+export function addToLackingNodes({ name, lackingNodes, nodes, summary, matched, hit, ended, ...definition }) {
+  return addRule(name, definition, lackingNodes);
 }
 
 /** Removes one rule, or all. @param {string} [name] */
@@ -91,6 +96,9 @@ async function loadNode(node) {
   return (await Promise.all(current.map((rule) => newHits(node, rule)))).flat();
 }
 
+/** The running nodes whose rules are loaded, and do not include this one. @param {string} name */
+const nodesWithout = (name) => runningNodes().filter((node) => rulesByNode.get(node)?.every((rule) => rule.name !== name));
+
 function mergedRules() {
   /** @type {Map<string, ClusterRule>} */
   const byName = new Map();
@@ -98,7 +106,8 @@ function mergedRules() {
     for (const rule of rulesByNode.get(node) ?? []) {
       const { hit, matched, nodes } = byName.get(rule.name) ?? { hit: 0, matched: 0, nodes: [] };
       const active = rule.ended ? nodes : [...nodes, node];
-      byName.set(rule.name, { ...rule, hit: hit + rule.hit, matched: matched + rule.matched, nodes: active, ended: !active.length });
+      const counts = { hit: hit + rule.hit, matched: matched + rule.matched };
+      byName.set(rule.name, { ...rule, ...counts, nodes: active, lackingNodes: nodesWithout(rule.name), ended: !active.length });
     }
   }
   return [...byName.values()];

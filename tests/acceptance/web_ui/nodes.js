@@ -19,6 +19,12 @@ export async function checkAllNodes(page, exchange) {
   await has(page, '#v-faults header', /all nodes/);
   await page.click('text=Add the rule');
   await has(page, '.rule', /Active on nodes 1, 2, 3/);
+  // A node that restarts loses its rules in the same way.
+  await exchange.ofNode(2).admin('DELETE', 'faults');
+  await has(page, '.rule', /Active on nodes 1, 3/);
+  await lookAt(page, 'cluster-lost-rule');
+  await page.click('text=Add to node 2');
+  await has(page, '.rule', /Active on nodes 1, 2, 3/);
   for (const node of [1, 3]) assert.equal((await exchange.ofNode(node).send('A', 'order', ORDER)).code, -1007);
   await has(page, '.rule', /Active on node 22 hits/);
   await has(page, '.hits', /node 3, demo-a.*node 1, demo-a/);
