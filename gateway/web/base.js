@@ -115,6 +115,16 @@ export function exact(number, places = 0) {
   return isDecimal(number) ? grouped(number, Math.max(places, placesOf(number))) : number;
 }
 
+/**
+ * Formats an average price. Unlike a price it is rounded, because a division has made it: 59766.1 can arrive as 59766.09999999.
+ * @param {string | number} number
+ * @param {number} places
+ */
+export function average(number, places) {
+  const units = Math.round(Number(`${Number(number).toFixed(8)}e${places}`));
+  return grouped((units / 10 ** places).toFixed(places), places);
+}
+
 /** The number of characters that fit into a column of the order book. */
 const COLUMN_LENGTH = 9;
 const MILLIONS = ['M', 'B', 'T'];

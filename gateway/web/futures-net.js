@@ -2,7 +2,7 @@
 // symbol, and this module translates them.
 import { emit, on, parseJson } from './base.js';
 import { PendingRequests, call, get, notConnected, socket } from './net.js';
-import { S, now } from './state.js';
+import { S, now, spotType } from './state.js';
 
 /** A listen key lives for an hour. */
 const KEEP_ALIVE_MS = 600_000;
@@ -178,7 +178,7 @@ const spotStop = (algo) => ({
   clientOrderId: algo.clientAlgoId,
   symbol: stored(algo.symbol),
   side: algo.side,
-  type: algo.orderType === 'TAKE_PROFIT' ? 'TAKE_PROFIT_LIMIT' : algo.orderType,
+  type: spotType(algo.orderType),
   timeInForce: algo.timeInForce,
   price: algo.price,
   stopPrice: Number(algo.callbackRate) ? algo.activatePrice : algo.triggerPrice,

@@ -19,7 +19,7 @@ export async function openFutures(contracts) {
     symbols.set(name, symbol);
     S.instruments.set(symbol, { ...instrumentOf(it), symbol, contract });
   }
-  S.futures = { get: getContract, call: send, request, levels };
+  S.futures = { get: getContract, call: send, request, trigger, levels };
 }
 
 document.head.append(h('link', { rel: 'stylesheet', href: '/page/futures.css' }));
@@ -84,13 +84,20 @@ const terms = h(
   h('label', {}, 'Leverage', leverage),
   h('label', {}, reduceOnly, 'Reduce-only'),
 );
-/** @param {string} id @param {Record<string, string>} labels by value */
-const select = (id, labels) =>
-  h('select', { id }, ...Object.entries(labels).map(([value, label]) => h('option', { value }, label)));
-const algoType = select('algo-type', { STOP_MARKET: 'Stop', TAKE_PROFIT_MARKET: 'Take-profit' });
-const workingType = select('working-type', { CONTRACT_PRICE: 'last price', MARK_PRICE: 'mark' });
+/** @param {string} id @param {string} name @param {Record<string, string>} labels by value */
+const select = (id, name, labels) =>
+  h('select', { id, name }, ...Object.entries(labels).map(([value, label]) => h('option', { value }, label)));
+const algoType = select('algo-type', 'algoType', { STOP_MARKET: 'Stop', TAKE_PROFIT_MARKET: 'Take-profit' });
+const workingType = select('working-type', 'workingType', { CONTRACT_PRICE: 'last price', MARK_PRICE: 'mark' });
 const triggerFields = [h('label', {}, 'Type', algoType), h('label', {}, 'On', workingType)];
 $('go').before(h('div', { class: 'terms trigger' }, triggerFields), terms);
+
+/** @type {Futures['trigger']} */
+function trigger() {
+  if (!contractOf()) return undefined;
+  const mark = workingType.value === 'MARK_PRICE' ? Number(prices?.mark ?? 0) : 0;
+  return { isTakeProfit: algoType.value === 'TAKE_PROFIT_MARKET', mark };
+}
 
 function drawLeverage() {
   const contract = contractOf();

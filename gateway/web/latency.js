@@ -23,10 +23,34 @@ let times = null;
 /** Those that are shown. @type {number[]} */
 let roundTrips = [];
 
-/** @param {number} ns */
-export const micros = (ns) => (ns < 10_000 ? (ns / 1000).toFixed(1) : grouped(Math.round(ns / 1000)));
+/** The name of each unit, and its length in nanoseconds. @type {[string, number][]} */
+const UNITS = [
+  ['s', 1e9],
+  ['ms', 1e6],
+  ['\u00b5s', 1e3],
+];
 
-const [p50, p99, own] = [h('b', {}, '\u2013'), h('b', {}, '\u2013'), h('b', {}, '\u2013')];
+/** A duration with three digits, and its unit. @param {number} ns @returns {[string, string]} */
+function numberAndUnit(ns) {
+  const rounded = Number(ns.toPrecision(3));
+  const unit = UNITS.find(([, length]) => rounded >= length);
+  if (!unit) return [(ns / 1000).toFixed(2), '\u00b5s'];
+  const value = rounded / unit[1];
+  return [value < 1000 ? value.toPrecision(3) : grouped(value), unit[0]];
+}
+
+/** Formats "85.3 µs" or "1.04 s". @param {number} ns */
+export const duration = (ns) => numberAndUnit(ns).join(' ');
+
+/** @param {HTMLElement} figure @param {number | undefined} ns */
+function setFigure(figure, ns) {
+  const [number, unit] = ns == null ? ['\u2013', ''] : numberAndUnit(ns);
+  set(figure.firstChild, number);
+  set(figure.lastChild, ` ${unit}`);
+}
+
+const newFigure = () => h('dd', {}, h('b', {}, '\u2013'), h('small'));
+const [p50, p99, own] = [newFigure(), newFigure(), newFigure()];
 const stack = h(
   'div',
   { class: 'stack', 'aria-hidden': true },
@@ -37,20 +61,13 @@ const engine = h('p', { class: 'hint', id: 'engine' });
 const plot = h('canvas', { role: 'img', 'aria-label': 'Browser round trips in the last two minutes' });
 
 export function openLatency() {
-  /** @param {string} name @param {HTMLElement} value @param {string} unit */
-  const fact = (name, value, unit) =>
-    h('div', {}, h('dt', {}, name), h('dd', {}, value, h('small', {}, unit)));
+  /** @param {string} name @param {HTMLElement} figure */
+  const fact = (name, figure) => h('div', {}, h('dt', {}, name), figure);
   const about = 'from the first byte of an order until its response is written, over the last 10 s';
   fill(
     $('v-latency'),
     h('header', {}, h('h1', {}, 'Latency'), h('span', { class: 'dim' }, about)),
-    h(
-      'dl',
-      { class: 'big num' },
-      fact('median', p50, ' \u00b5s'),
-      fact('p99', p99, ' \u00b5s'),
-      fact('browser round trip', own, ' ms'),
-    ),
+    h('dl', { class: 'big num' }, fact('median', p50), fact('p99', p99), fact('browser round trip', own)),
     basis,
     stack,
     table(),
@@ -97,8 +114,8 @@ function drawStages() {
   const counted = `${plural(times?.whole?.count ?? 0, 'request')} measured${where}, of all accounts. A demo's own bots count too.`;
   set(basis, !times ? '' : has ? counted : `No orders${where} in the last 10 s.`);
   stack.hidden = !has;
-  set(p50, has && times?.whole ? micros(times.whole.p50) : '\u2013');
-  set(p99, has && times?.whole ? micros(times.whole.p99) : '\u2013');
+  setFigure(p50, has ? times?.whole?.p50 : undefined);
+  setFigure(p99, has ? times?.whole?.p99 : undefined);
   if (!times) return;
   const most = Math.max(...STAGES.map(([key]) => times?.[key]?.p999 ?? 0), 1);
   STAGES.forEach(([key], index) => {
@@ -115,7 +132,7 @@ function drawStages() {
     // Without samples the exchange sends percentiles of 0.
     const measured = times[key]?.count ? times[key] : undefined;
     [measured?.p50, measured?.p99, measured?.p999].forEach((ns, index) =>
-      set(cells[index], ns == null ? '\u2013' : micros(ns) + ' \u00b5s'),
+      set(cells[index], ns == null ? '\u2013' : duration(ns)),
     );
   }
 }
@@ -123,7 +140,7 @@ function drawStages() {
 function drawLatency() {
   const sorted = [...roundTrips].sort((a, b) => a - b);
   const [middle, last] = [sorted[sorted.length >> 1], sorted.at(-1)];
-  set(own, middle == null ? '\u2013' : middle.toFixed(middle < 10 ? 1 : 0));
+  setFigure(own, middle == null ? undefined : middle * 1e6);
   drawStages();
   const space = prepareCanvas(plot);
   if (!space || last == null) return;
@@ -136,7 +153,7 @@ function drawLatency() {
     context.fillRect(left, height - tall, Math.max(1, wide - 1.5), tall);
   });
   context.fillStyle = color('ink3');
-  context.fillText(`${last.toFixed(1)} ms`, 0, 6);
+  context.fillText(duration(last * 1e6), 0, 6);
 }
 
 on('state', () => {

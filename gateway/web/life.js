@@ -1,18 +1,31 @@
 // The audit trail of an order, read from the log: queue position, fills, and why the rest is unfilled.
-import { $, clock, emit, exact, fill, grouped, h, on, oneAtATime, sentence, svgImage, trimmed, withCode } from './base.js';
+import { $, arrange, clock, emit, exact, fill, grouped, h, on, oneAtATime, plural, sentence, svgImage, trimmed, withCode } from './base.js';
 import { concerns, hitDetails, hitsOf } from './faults.js';
-import { STAGES, micros } from './latency.js';
+import { STAGES, duration } from './latency.js';
 import { failedValues, percentOf, reasonOf, sentValue, titleOf, typeOf } from './order-text.js';
 import { BLANK, cancel as cancelOrder, find, isOpen, listOf } from './orders.js';
-import { admin } from './net.js';
-import { S, instrument, marketOf, now } from './state.js';
+import { ApiError, admin } from './net.js';
+import { S, instrument, marketOf, now, spotType } from './state.js';
 import { failureText } from './ticket.js';
 
 const QUEUE = { width: 440, height: 72 };
+/** The exchange replays its log for each trail, so the pause after a read is this many times as long as the read. */
+const PAUSE_FACTOR = 3;
 
 const panel = /** @type {HTMLElement} */ ($('life'));
 /** @type {Order | null} */
 let shown = null;
+/**
+ * @typedef {object} Reading what the panel has read of its order
+ * @property {boolean} isFinal the order has ended, so the market no longer changes its trail
+ * @property {number} sequence the last command that the trail covers
+ * @property {string} status of the symbol, when the last read began
+ * @property {number} dueAt the end of the pause after that read
+ * @property {Promise<any>} [trace]
+ */
+/** @returns {Reading} */
+const newReading = () => ({ isFinal: false, sequence: 0, status: '', dueAt: 0 });
+let reading = newReading();
 /** The element that had the focus before the panel opened. @type {Element | null} */
 let from = null;
 
@@ -25,9 +38,29 @@ panel.append(close, body, cancelFailure);
 /** Loads and shows the audit trail. */
 const read = oneAtATime(() => shown, async () => {
   const order = /** @type {Order} */ (shown);
-  const children = await loadTrail(order);
-  if (shown?.key === order.key) fill(body, ...children);
+  const current = reading;
+  const began = performance.now();
+  current.status = instrument(order.symbol).status;
+  current.dueAt = Infinity;
+  const children = await loadTrail(order, current);
+  const ended = performance.now();
+  current.dueAt = ended + (ended - began) * PAUSE_FACTOR;
+  if (shown && current === reading) update(children.filter(Boolean));
 });
+
+/** The parts that have not changed stay, and with them the focus, a selection and a click in progress. @param {Element[]} parts */
+function update(parts) {
+  const before = [...body.children];
+  arrange(body, parts.map((part) => before.find((old) => old.isEqualNode(part)) ?? part));
+}
+
+/** Reads an open order's trail again when the market has changed. A new status of its symbol does not wait for the pause. */
+function followMarket() {
+  if (!shown || reading.isFinal || document.hidden) return;
+  const hasNewStatus = instrument(shown.symbol).status !== reading.status;
+  const isBehind = (S.state?.sequence ?? 0) > reading.sequence;
+  if (hasNewStatus || (isBehind && !S.isFrozen && performance.now() >= reading.dueAt)) void read();
+}
 
 on('chosen', (order) => {
   if (!order) {
@@ -41,6 +74,7 @@ on('chosen', (order) => {
   shown = order;
   panel.hidden = false;
   if (isOther) {
+    reading = newReading();
     fill(body, head(titleOf(order), name(order), order), h('p', { class: 'dim' }, 'Reading the log'));
     fill(cancelFailure);
     panel.scrollTop = 0;
@@ -51,24 +85,31 @@ on('chosen', (order) => {
 on('who', () => !S.isOperator && emit('chosen', null));
 on('canceled', (error) => fill(cancelFailure, error && failureText(error)));
 on('account', () => emit('chosen', null));
+on('state', followMarket);
 on('algo', ({ orderId }) => orderId === shown?.id && void read());
 on('user', (it) => it.e === 'executionReport' && it.i === shown?.id && void read());
 on('hits', (hits) => hits.some((it) => shown && concerns(it, shown)) && void read());
 
-/** @param {Order} order @returns {Promise<any[]>} */
-async function loadTrail(order) {
+/** @param {Order} order @param {Reading} current @returns {Promise<any[]>} */
+async function loadTrail(order, current) {
   const title = head(titleOf(order), name(order), order);
+  current.isFinal = !order.id;
   // A rejected request is in the log only if it became a command and has a client order id.
   const hasLife = order.id > 0 || (order.refusal?.check && order.name);
   if (!hasLife) return renderRejection(order, null);
   try {
     const wanted = order.id ? String(order.id) : 'id:' + order.name;
-    const { orders } = await admin(`orders/${encodeURIComponent(wanted)}/life`);
+    const { orders, upTo } = await admin(`orders/${encodeURIComponent(wanted)}/life`);
     if (!order.id) return renderRejection(order, rejectionAt(order.time, orders));
     // A conditional order has no order id until it is triggered.
     const life = { ...orders[0], orderId: orders[0].orderId || order.id };
-    return renderOrder(life, order.isAlgo ? null : await fetchTrace(life));
+    current.isFinal = !isOpen(life);
+    current.sequence = upTo.sequence;
+    if (!order.isAlgo) current.trace ??= fetchTrace(life);
+    return renderOrder(life, await current.trace, timeOf({ at: upTo }));
   } catch (error) {
+    // Another read would not find it either.
+    if (error instanceof ApiError && error.status === 404) current.isFinal = true;
     // The log has no trail for a rejected order list.
     if (order.refusal) return renderRejection(order, null);
     return [title, h('p', { class: 'lead' }, withCode(sentence(/** @type {Error} */ (error).message)))];
@@ -136,13 +177,15 @@ function renderRejection(order, life) {
       h(
         'p',
         { class: 'dim' },
-        `Failed check: ${failed?.check}. ${life.checks.passed.length} other checks passed.`,
+        `Failed check: ${failed?.check}. ${plural(life.checks.passed.length, 'other check')} passed.`,
       ),
     !refusal?.check &&
       h('p', { class: 'dim' }, 'It was rejected before it became a command, so it is not in the log.'),
     renderHits(order, life),
     h('h3', {}, 'Request'),
     h('code', { class: 'request' }, [refusal?.method, ...asked].join('\n')),
+    h('h3', {}, 'Response'),
+    h('code', { class: 'request' }, `${refusal?.code} ${refusal?.msg}`),
   ];
 }
 
@@ -170,13 +213,10 @@ function after(ms) {
 async function fetchTrace(life) {
   // In a cluster the trace may be on another node.
   if (!S.measuredSince || timeOf(life.command) < S.measuredSince || S.state?.nodes) return null;
-  // A response that a fault rule replaced is not measured.
-  if (life.faults?.length) return null;
+  // A response that a fault rule replaced is not measured, and an order that the exchange has placed has none.
+  if (life.faults?.length || !life.checks.passed.length) return null;
   return admin('trace/' + life.orderId).catch(() => null);
 }
-
-/** @param {number} ns */
-const duration = (ns) => (ns < 1e7 ? `${micros(ns)} \u00b5s` : `${(ns / 1e6).toFixed(1)} ms`);
 
 /** @param {any} trace */
 function renderTrace({ whole, stages }) {
@@ -199,13 +239,13 @@ function renderTrace({ whole, stages }) {
   ];
 }
 
-/** @param {any} life @param {any} trace */
-function renderOrder(life, trace) {
+/** @param {any} life @param {any} trace @param {number} readAt the time of the log up to which it was read */
+function renderOrder(life, trace, readAt) {
   const { quote, price } = instrument(life.symbol);
   const began = timeOf(life.command);
   const steps = life.steps.map((/** @type {any} */ it) => ({ ...it, after: timeOf(it) - began }));
   const order = find(life.orderId);
-  const isStillOpen = order ? isOpen(order) : Boolean(life.place);
+  const isStillOpen = isOpen(life);
   const ended = steps.at(-1)?.after ?? 0;
   const until = isStillOpen ? Math.max(now() - began, ended) : ended;
   const reasons = life.whyNotFilled.map(groupNumbers);
@@ -240,6 +280,7 @@ function renderOrder(life, trace) {
         { class: 'reasons' },
         reasons.map((/** @type {string} */ it) => h('li', {}, withCode(sentence(it)))),
       ),
+    isStillOpen && h('p', { class: 'dim num' }, `As of ${clock(readAt)}.`),
     renderHits(order ?? { ...BLANK, id: life.orderId }, life),
     facts([
       ...termsOf(life, order),
@@ -248,7 +289,7 @@ function renderOrder(life, trace) {
       ['Queue ahead', !ahead.length ? '\u2013' : Number(last) ? queued : 'nothing'],
       ['Other trades', String(life.market?.trades ?? 0)],
       [
-        'Best opposite',
+        isStillOpen ? 'Best opposite' : 'Best opposite at its end',
         Number(life.market?.bestOpposite) ? grouped(life.market.bestOpposite, price) : '\u2013',
       ],
     ]),
@@ -276,20 +317,25 @@ function renderOrder(life, trace) {
     ),
     life.stepsLeftOut > 0 && h('p', { class: 'dim' }, `${grouped(life.stepsLeftOut)} steps are not shown.`),
     ...(trace ? renderTrace(trace) : []),
-    h(
-      'details',
-      {},
-      h('summary', {}, `Passed all ${life.checks.passed.length} checks`),
-      h('p', { class: 'dim' }, life.checks.passed.join(', ')),
-    ),
+    renderChecks(life.checks.passed),
     isStillOpen && cancel,
   ];
 }
 
+/** An order that the exchange has placed, such as a buy-in, has no checks. @param {string[]} passed */
+const renderChecks = (passed) =>
+  passed.length > 0 &&
+  h(
+    'details',
+    { open: body.querySelector('details')?.open },
+    h('summary', {}, `Passed all ${passed.length} checks`),
+    h('p', { class: 'dim' }, passed.join(', ')),
+  );
+
 /** The type of an order, and its optional terms. @param {any} life @param {Order | undefined} order */
 function termsOf(life, order) {
   const terms = [
-    ['Type', typeOf(life)],
+    ['Type', typeOf(order?.isAlgo ? { ...life, type: spotType(life.type) } : life)],
     ['Stop price', Number(life.stopPrice) ? exact(life.stopPrice, instrument(life.symbol).price) : ''],
     ['Trailing delta', life.trailingDelta ? percentOf(String(life.trailingDelta)) : ''],
     ['Order list', order ? listOf(order) : ''],

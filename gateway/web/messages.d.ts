@@ -11,6 +11,7 @@ interface Instrument {
   /** The filters of exchangeInfo, by type. */
   filters: Record<string, any>;
   status: string;
+  orderTypes?: string[];
   /** Present if it is a futures contract. */
   contract?: Contract;
 }
@@ -40,6 +41,8 @@ interface Futures {
   call(method: string, params: Record<string, any>): Promise<{ result: any; took: number }> | undefined;
   /** The request that a bot would send for this order. */
   request(order: Record<string, any>): string | undefined;
+  /** The kind of the form's conditional order, and the mark price if that triggers it, else 0. */
+  trigger(): { isTakeProfit: boolean; mark: number } | undefined;
   /** The entry and liquidation prices of the selected contract. */
   levels(): { price: number; name: string; colour: string }[];
 }
@@ -65,6 +68,7 @@ interface MarketRow {
   asks: string;
   auction?: { price: string; quantity: string; surplusSide: string; surplus: string };
   tradingDay?: { date: string; phase: string; isHalted: boolean };
+  hasClosingAuction?: boolean;
 }
 
 /** Price and quantity. */
@@ -125,7 +129,7 @@ interface Order {
   status: string;
   time: number;
   expireDate?: string | undefined;
-  /** The exchange's text for why it was closed or rejected; empty until that is loaded. */
+  /** Why it was closed or rejected; empty until the exchange's text is loaded. */
   reason: string;
   /** The value and the limit of the filter that has rejected it. */
   figures?: string;
@@ -167,6 +171,8 @@ interface Rule {
 interface ClusterRule extends Rule {
   /** The nodes on which it is in force. */
   nodes: number[];
+  /** The running nodes that do not have it, as after a restart. */
+  lackingNodes: number[];
 }
 
 /** A request or message that a fault rule changed. */
@@ -239,6 +245,8 @@ interface Site {
 /** A message of `!state`. */
 interface State {
   E: number;
+  /** When the gateway started. */
+  startTime: number;
   sequence: number;
   /** Commands in each 100 ms up to `E`. */
   executed: number[];

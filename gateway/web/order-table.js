@@ -129,8 +129,8 @@ here, with its status and the reason. Or place a test order.`,
 on(['orders', 'hits'], throttle(drawOrders, 100));
 on('canceled', (error) => set($('cancel-failure'), error ? failureText(error).join('') : ''));
 on('who', () => set($('cancel-failure'), ''));
-// The reasons contain the distance to the best price.
-on('depth', throttle(drawOrders, 1000));
+// The reasons contain the distance to the best price, and the statuses of all symbols.
+on(['depth', 'state'], throttle(drawOrders, 1000));
 on('chosen', (order) => {
   chosen = order?.key ?? '';
   draw(drawOrders);

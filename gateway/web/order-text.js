@@ -1,8 +1,8 @@
 // The words and numbers that describe an order or a rejected request.
-import { exact, grouped, isDecimal, placesOf, trimmed } from './base.js';
+import { average, exact, grouped, isDecimal, placesOf, trimmed } from './base.js';
 import { PRICES, QUANTITIES } from './filters.js';
 import { isOpen } from './orders.js';
-import { labelOf } from './phases.js';
+import { labelOf, obstacleOf } from './phases.js';
 import { M, S, instrument, isStock, marketOf } from './state.js';
 
 const STATUSES = new Map([
@@ -31,8 +31,6 @@ const TYPES = new Map([
   ['STOP_MARKET', 'Stop'],
   ['TAKE_PROFIT_MARKET', 'Take profit'],
   ['TRAILING_STOP_MARKET', 'Trailing stop'],
-  ['CONDITIONAL_MARKET', 'Conditional market'],
-  ['CONDITIONAL_LIMIT', 'Conditional limit'],
 ]);
 /** The types that trade at any price. */
 const MARKET_TYPES = /MARKET$|^STOP_LOSS$|^TAKE_PROFIT$/;
@@ -134,13 +132,13 @@ export function reasonOf(order) {
   if (order.placedId) return `placed order ${order.placedId}`;
   // The order may be older than the symbol's tick.
   const price = Math.max(instrument(order.symbol).price, placesOf(order.price), placesOf(order.stopPrice));
-  if (order.status === 'FILLED') {
-    const average = Number(order.quote) / Number(order.filled);
-    return `at ${grouped(average.toFixed(price), price)} on average`;
-  }
+  if (order.status === 'FILLED') return `at ${average(Number(order.quote) / Number(order.filled), price)} on average`;
   if (!isOpen(order)) return order.figures ? `${order.reason}: ${order.figures}` : order.reason;
-  if (!order.isWorking) return order.timeInForce === 'CLS' ? 'waits for the closing auction' : waitingFor(order);
-  if (instrument(order.symbol).status.endsWith('AUCTION')) return 'waits for the end of the auction';
+  const { status } = instrument(order.symbol);
+  const obstacle = obstacleOf(status);
+  if (!order.isWorking) return [obstacle, waitingFor(order)].filter(Boolean).join('; ');
+  if (obstacle) return obstacle;
+  if (status.endsWith('AUCTION')) return `waits for the end of the ${labelOf(status).toLowerCase()}`;
   const [side, name] =
     order.side === 'BUY'
       ? /** @type {const} */ (['asks', 'best ask'])
@@ -153,6 +151,7 @@ export function reasonOf(order) {
 
 /** What an open order that is not in the book waits for. @param {Order} order */
 function waitingFor(order) {
+  if (order.timeInForce === 'CLS') return 'waits for the closing auction';
   const at = anyPrice(order, 'stopPrice');
   const stop = order.trailingDelta
     ? `trailing stop of ${percentOf(order.trailingDelta)}${at && ` from ${at}`}`

@@ -1,8 +1,8 @@
 // The orders, order lists and rejected requests of the selected account.
 import { emit, on, sleep } from './base.js';
-import { filterFigures, reloadFilters } from './filters.js';
+import { explainRejection, reloadFilters, symbolOf } from './filters.js';
 import { ApiError, accountCall, admin } from './net.js';
-import { S, symbolsLoaded } from './state.js';
+import { S, spotType, symbolsLoaded } from './state.js';
 
 /** At least this many closed orders are loaded for each symbol. */
 const LOADED = 60;
@@ -163,20 +163,12 @@ export function storeOrder(it) {
 /** The API calls an OTOCO list OTO too. @param {number} id @param {string} kind @param {unknown[]} legs */
 const storeList = (id, kind, legs) => lists.set(id, legs.length > 2 ? 'OTOCO' : kind);
 
-/** In its API a contract has the name of a spot symbol. @param {Refusal} refusal */
-function symbolOf({ asked: { symbol = '' }, isFutures }) {
-  if (!isFutures || S.instruments.get(symbol)?.contract) return symbol;
-  const listed = [...S.instruments.values()].find(({ contract }) => contract?.name === symbol.toUpperCase());
-  return listed?.symbol ?? `${symbol} Perp`;
-}
-
 /** @param {Refusal} it */
 function storeRejection(it) {
   if (it.account !== S.account && it.account !== null) return;
   const { asked } = it;
   // The web UI asks for an order whose outcome is unknown. That is no request of the user.
   if (it.method.endsWith('.status') && asked.clientOrderId?.startsWith(OWN_PREFIX)) return;
-  const isConditional = it.method === 'algoOrder.place' && it.check;
   const key = 'refusal ' + it.number;
   orders.set(key, {
     ...BLANK,
@@ -184,7 +176,7 @@ function storeRejection(it) {
     name: asked.clientOrderId ?? '',
     symbol: symbolOf(it),
     side: asked.side ?? '',
-    type: isConditional ? `CONDITIONAL_${asked.type}` : (asked.type ?? ''),
+    type: it.isFutures ? spotType(asked.type ?? '') : (asked.type ?? ''),
     timeInForce: asked.timeInForce ?? '',
     price: asked.price ?? '',
     stopPrice: asked.stopPrice ?? asked.triggerPrice ?? '',
@@ -192,8 +184,7 @@ function storeRejection(it) {
     quantity: asked.quantity ?? asked.newQty ?? '',
     status: 'REFUSED',
     time: it.E,
-    reason: it.text,
-    figures: filterFigures(it),
+    ...explainRejection(it),
     refusal: it,
   });
 }

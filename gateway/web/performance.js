@@ -1,5 +1,5 @@
 // The profit and loss of the selected account: one figure above its balances, and all in the Orders view.
-import { $, emit, exact, fill, grouped, h, on, set, setAttr, signed } from './base.js';
+import { $, clock, dateTime, emit, exact, fill, grouped, h, on, set, setAttr, signed } from './base.js';
 import { ApiError, admin } from './net.js';
 import { S, instrument, marketOf } from './state.js';
 
@@ -28,6 +28,9 @@ const change = (it) => signed(Number(it) * 100, 2) + ' %';
 /** @param {string} it */
 const share = (it) => Math.abs(Number(it) * 100).toFixed(2) + ' %';
 
+/** @param {number} count */
+const countSinceStart = (count) => grouped(count) + (S.state?.startTime ? ` since ${clock(S.state.startTime)}` : '');
+
 /** The field, label and format of each figure. @type {[string, string, (value: any) => string][]} */
 const FIGURES = [
   ['tradingProfit', 'Trading profit', gain],
@@ -48,7 +51,7 @@ const FIGURES = [
   ['winRate', 'Win rate', share],
   ['makerShare', 'Maker share', share],
   ['maxVolumeShare', 'Share of volume', share],
-  ['rejectedOrders', 'Rejected new orders', grouped],
+  ['rejectedOrders', 'Rejected new orders', countSinceStart],
   ['marginCalls', 'Margin calls', grouped],
   ['buyIns', 'Buy-ins', grouped],
 ];
@@ -79,6 +82,13 @@ function priceSources(traded) {
   return texts.length ? `Prices: ${texts.join('; ')}.` : '';
 }
 
+/** The log does not have all rejected requests, so a gateway counts its own. */
+function rejectionsNote() {
+  const { node, startTime } = S.state ?? {};
+  if (!startTime) return '';
+  return `Rejected orders are counted since ${node ? `node ${node}` : 'the exchange'} last started, at ${dateTime(startTime)}.`;
+}
+
 /** @param {Record<string, any> | null} result @param {string} [error] */
 function show(result, error = '') {
   emit('performance', result);
@@ -99,7 +109,7 @@ function show(result, error = '') {
   const meaning = contract
     ? 'They cover all contracts of this futures wallet, at their mark prices.'
     : 'Holdings profit is what the balances would have made without any trade.';
-  set(note, result ? `Amounts are in ${quote}. ${meaning} ${priceSources(result.symbols)}` : error);
+  set(note, result ? `Amounts are in ${quote}. ${meaning} ${rejectionsNote()} ${priceSources(result.symbols)}` : error);
   if (!result) return;
   const profit = Number(result.tradingProfit);
   const side = profit > 0 ? 'buy' : profit < 0 ? 'sell' : '';

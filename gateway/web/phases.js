@@ -17,6 +17,16 @@ const STATUSES = {
   VOLATILITY_AUCTION: ['Reopening auction', 'after a halt or a large move'],
 };
 
+/** Why nothing trades, in the words of the audit trail. @type {Record<string, string>} */
+const OBSTACLES = {
+  HALT: 'trading is halted',
+  CANCEL_ONLY: 'the symbol accepts only cancels',
+  BREAK: 'trading is paused',
+  CLOSED: 'the market is closed',
+};
+
+/** Empty during continuous trading and auctions. @param {string} status */
+export const obstacleOf = (status) => OBSTACLES[status] ?? '';
 /** @param {string} status */
 export const labelOf = (status) => STATUSES[status]?.[0] ?? status;
 /** @param {string} status */
@@ -66,7 +76,9 @@ function drawAuction() {
   const row = M.rows.get(S.symbol);
   $('auction').hidden = !isAuction(instrument().status);
   const values = $('auction').querySelectorAll('dd');
-  if (row) auctionTexts(row).forEach((text, index) => set(values[index], text));
+  // The row may be older than the auction.
+  const texts = row?.auction ? auctionTexts(row) : [];
+  for (const [index, value] of values.entries()) set(value, texts[index] ?? '\u2013');
 }
 
 function drawOpening() {
@@ -127,4 +139,4 @@ function drawStatus() {
 }
 
 on(['state', 'symbol', 'who'], drawStatus);
-on('rows', drawAuction);
+on(['rows', 'symbol'], drawAuction);

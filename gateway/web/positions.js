@@ -1,5 +1,5 @@
 // The selected account's futures wallet and positions.
-import { $, draw, emit, exact, fill, grouped, h, on, oneAtATime, set, setAttr, signed, throttle } from './base.js';
+import { $, average, draw, emit, exact, fill, grouped, h, on, oneAtATime, set, setAttr, signed, throttle } from './base.js';
 import { contractOf, futuresCall, stored } from './futures-net.js';
 import { choose } from './market.js';
 import { S, instrument } from './state.js';
@@ -76,7 +76,7 @@ function positionRow(it) {
     `${isLong ? 'Long' : 'Short'} ${base}`,
     exact(it.positionAmt.replace('-', ''), quantity),
     signed(Number(it.unRealizedProfit), 2),
-    grouped(it.entryPrice, price),
+    average(it.entryPrice, price),
     Number(it.liquidationPrice) ? grouped(it.liquidationPrice, price) : 'none',
     grouped(it.markPrice, price),
     money(settings?.isolated ? it.isolatedMargin : it.positionInitialMargin),

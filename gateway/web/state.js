@@ -71,6 +71,9 @@ export function marketOf(symbol = S.symbol) {
   return `${base}/${quote}${contract ? ' Perp' : ''}`;
 }
 
+/** On a contract, TAKE_PROFIT is a limit order. On spot it is a market order. @param {string} type of futures */
+export const spotType = (type) => (type === 'TAKE_PROFIT' ? 'TAKE_PROFIT_LIMIT' : type);
+
 /** The fields of an instrument that follow from its filters. @param {any[]} list as in exchangeInfo */
 export function filtersOf(list) {
   const filters = Object.fromEntries(list.map((it) => [it.filterType, it]));
@@ -82,8 +85,8 @@ export function filtersOf(list) {
 }
 
 /** @param {any} listed a symbol of exchangeInfo @returns {Instrument} */
-export function instrumentOf({ symbol, baseAsset, quoteAsset, filters, status }) {
-  return { symbol, base: baseAsset, quote: quoteAsset, ...filtersOf(filters), status };
+export function instrumentOf({ symbol, baseAsset, quoteAsset, filters, status, orderTypes }) {
+  return { symbol, base: baseAsset, quote: quoteAsset, ...filtersOf(filters), status, orderTypes };
 }
 
 /** Resolves when `S.instruments` is filled. */

@@ -1,5 +1,5 @@
 // The table of the selected account's stock positions. It stands above the orders, in the Trade and the Orders view.
-import { $, arrange, dateTime, draw, exact, grouped, h, on, placesOf, set, setAttr } from './base.js';
+import { $, arrange, average, dateTime, draw, exact, grouped, h, on, placesOf, set, setAttr } from './base.js';
 import { choose } from './market.js';
 import { gain } from './performance.js';
 import { S, instrument } from './state.js';
@@ -37,7 +37,7 @@ const priceText = (symbol, price) => (Number(price) ? exact(price, instrument(sy
 function averageOf({ symbol, traded }) {
   if (!traded) return '\u2013';
   const { price } = instrument(symbol);
-  return grouped(traded.entryPrice, Math.max(price, Math.min(placesOf(traded.entryPrice), price + AVERAGE_PLACES)));
+  return average(traded.entryPrice, Math.max(price, Math.min(placesOf(traded.entryPrice), price + AVERAGE_PLACES)));
 }
 
 /** @param {Row} row */

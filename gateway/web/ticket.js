@@ -1,5 +1,5 @@
 // The test order form. It shows the request that a bot would send, and the response.
-import { $, draw, fill, grouped, h, isDecimal, on, sentence, set, setAttr, trimmed } from './base.js';
+import { $, draw, fill, h, isDecimal, on, sentence, set, setAttr, trimmed } from './base.js';
 import { failedValues, reasonOf, statusLabel } from './order-text.js';
 import { acknowledge, find, findByName, isOpen } from './orders.js';
 import { ApiError, admin, get } from './net.js';
@@ -11,6 +11,8 @@ import { newName, place as placeOrder } from './unconfirmed.js';
 const DEFAULT_NOTIONAL = 1000;
 /** The code of an order that the engine rejects. */
 const ORDER_REJECTED = -2010;
+/** How far a suggested stop price is from the market, as a fraction. */
+const STOP_DISTANCE = 0.01;
 
 /** @typedef {{ side: RadioNodeList, type: RadioNodeList, price: HTMLInputElement, quantity: HTMLInputElement, timeInForce: HTMLSelectElement, expireDate: HTMLInputElement }} Fields */
 
@@ -24,10 +26,44 @@ let sent = null;
 let isSending = false;
 /** The user has typed the price, or taken it from the book, so it does not follow the side. */
 let isOwnPrice = false;
+/** The average or mark price when the symbol was selected. It stands in for a book and trades that are missing. */
+let referencePrice = '';
 
 const isStop = () => fields.type.value === 'STOP_LOSS';
 
 const tradingDay = () => M.rows.get(S.symbol)?.tradingDay;
+
+/** Whether the symbol takes an order of this type in its present phase. @param {string} type */
+function allowsType(type) {
+  const { contract, orderTypes, status } = instrument();
+  if (contract) return true;
+  if (type === 'LIMIT_MAKER' && tradingDay() && status.endsWith('AUCTION')) return false;
+  return orderTypes?.includes(type) ?? true;
+}
+
+/** Whether an order of the selected type can have this time in force now. @param {string} timeInForce */
+function allowsTimeInForce(timeInForce) {
+  const type = fields.type.value;
+  const joinsAuctions = type === 'LIMIT' || type === 'MARKET';
+  if (timeInForce === 'OPG') return joinsAuctions && instrument().status === 'OPENING_AUCTION';
+  if (timeInForce === 'CLS') return joinsAuctions && Boolean(M.rows.get(S.symbol)?.hasClosingAuction);
+  return timeInForce !== 'GTD' || type !== 'MARKET';
+}
+
+/** Disables the choices that make no valid order. If one of them is selected, the first valid one takes its place. */
+function offerValidChoices() {
+  const types = /** @type {HTMLInputElement[]} */ ([...fields.type]);
+  for (const radio of types) radio.disabled = !S.isOperator || !allowsType(radio.value);
+  if (!allowsType(fields.type.value)) fields.type.value = types.find(({ value }) => allowsType(value))?.value ?? 'LIMIT';
+  for (const option of fields.timeInForce.options) option.disabled = !allowsTimeInForce(option.value);
+  if (!allowsTimeInForce(fields.timeInForce.value)) fields.timeInForce.value = 'DAY';
+  const today = tradingDay()?.date ?? '';
+  const isDated = Boolean(today) && fields.timeInForce.value === 'GTD';
+  Object.assign(fields.expireDate, { hidden: !isDated, required: isDated, min: today });
+  if (!isDated) fields.expireDate.value = today;
+  // A maker order that crosses the spread is always rejected.
+  $('cross').disabled = !S.isOperator || fields.type.value === 'LIMIT_MAKER';
+}
 
 /** The parameters that say how long the order lasts. @returns {Record<string, string>} */
 function validity() {
@@ -84,22 +120,19 @@ function exceededLimit({ symbol, side, quantity, price, stopPrice }) {
 
 function drawTicket() {
   const { base, quote, status } = instrument();
-  const isMarket = fields.type.value === 'MARKET';
+  for (const control of form.querySelectorAll('input, button')) control.toggleAttribute('disabled', !S.isOperator);
+  offerValidChoices();
+  if (fields.type.value === 'MARKET') fields.price.disabled = true;
   const go = $('go');
   set(go, actionLabel());
   setAttr(go, 'data-side', fields.side.value.toLowerCase());
   setAttr(form, 'data-type', fields.type.value);
   set($('price-label'), isStop() ? 'Stop' : 'Price');
   $('validity').hidden = !tradingDay();
-  fields.expireDate.hidden = fields.timeInForce.value !== 'GTD';
-  if (fields.expireDate.hidden) fields.expireDate.value = tradingDay()?.date ?? '';
   set($('quote'), quote);
   set($('base'), base);
   set($('as'), S.isOperator ? 'as ' + S.account : '');
   set($('sent'), S.futures?.request(orderParams()) ?? 'POST /api/v3/order?' + new URLSearchParams(orderParams()));
-  for (const it of form.querySelectorAll('input, button')) {
-    /** @type {HTMLInputElement} */ (it).disabled = !S.isOperator || (it === fields.price && isMarket);
-  }
   drawSent();
   // Do not overwrite a response that is being shown.
   const { is } = $('result').dataset;
@@ -128,20 +161,32 @@ function writeMessage(kind, first, rest) {
 }
 
 /**
- * Sets the price to the same side's best, the opposite side's best, or 1 % away. A stop price is always set
- * 1 % beyond the opposite side, where it does not trigger immediately.
+ * A stop price in ticks that does not trigger immediately.
+ * @param {number[]} prices the market's @param {number} tick
+ */
+function stopTicks(prices, tick) {
+  const { isTakeProfit = false, mark = 0 } = S.futures?.trigger() ?? {};
+  const watched = mark ? [mark] : prices;
+  const firesOnRise = (fields.side.value === 'BUY') !== isTakeProfit;
+  if (firesOnRise) return Math.ceil((Math.max(...watched) * (1 + STOP_DISTANCE)) / tick);
+  return Math.floor((Math.min(...watched) * (1 - STOP_DISTANCE)) / tick);
+}
+
+/**
+ * Sets the price to the same side's best, the opposite side's best, or 1 % away. A stop has only one suggestion.
  * @param {string} where
  */
 function place(where) {
   const { price, filters } = instrument();
   const isBuy = fields.side.value === 'BUY';
-  const bid = Number(M.book?.bids[0]?.[0] || M.last);
-  const ask = Number(M.book?.asks[0]?.[0] || M.last);
+  const last = Number(M.last || referencePrice);
+  const bid = Number(M.book?.bids[0]?.[0] || last);
+  const ask = Number(M.book?.asks[0]?.[0] || last);
   if (!bid || !ask) return;
   const [own, other] = isBuy ? [bid, ask] : [ask, bid];
   const to = { join: own, cross: other, far: own * (isBuy ? 0.99 : 1.01) }[where] ?? own;
   const tick = Number(filters.PRICE_FILTER?.tickSize) || 10 ** -price;
-  const ticks = Math.round((isStop() ? other * (isBuy ? 1.01 : 0.99) : to) / tick);
+  const ticks = isStop() ? stopTicks([bid, ask, last || bid], tick) : Math.round(to / tick);
   fields.price.value = (ticks * tick).toFixed(price);
   isOwnPrice = false;
   draw(drawTicket);
@@ -149,7 +194,7 @@ function place(where) {
 
 /** Fills in a price that passes the filters, even if the symbol has no trades. What the user enters meanwhile stays. */
 async function begin() {
-  fields.price.value = '';
+  fields.price.value = referencePrice = '';
   isOwnPrice = false;
   const [{ symbol }, before] = [S, fields.quantity.value];
   const { price } = await get('/api/v3/avgPrice?symbol=' + symbol);
@@ -157,10 +202,8 @@ async function begin() {
   const digits = Math.max(Math.floor(Math.log10(DEFAULT_NOTIONAL / Number(price))), -instrument().quantity);
   const quantity = Number.isFinite(digits) ? (10 ** digits).toFixed(Math.max(0, -digits)) : '1';
   if (fields.quantity.value === before) fields.quantity.value = quantity;
-  if (!fields.price.value) {
-    fields.price.value = trimmed(grouped(price, instrument().price).replaceAll(',', ''));
-    place('join');
-  }
+  referencePrice = price;
+  if (!fields.price.value) place('join');
   draw(drawTicket);
 }
 
@@ -231,9 +274,11 @@ export function openTicket() {
     const { name } = /** @type {HTMLInputElement} */ (event.target);
     if (name === 'price') isOwnPrice = fields.price.value !== '';
     // A stop price is on the other side of the market than a limit price.
-    if (!isOwnPrice && (name === 'side' || isStop() !== wasStop)) place('join');
+    const movesPrice = ['side', 'algoType', 'workingType'].includes(name) || isStop() !== wasStop;
+    if (movesPrice && !isOwnPrice) place('join');
     wasStop = isStop();
-    draw(drawTicket);
+    // Enter may follow before the next frame.
+    drawTicket();
   });
   form.addEventListener('click', (event) => {
     const { at } = /** @type {HTMLElement} */ (event.target).dataset;
@@ -247,13 +292,14 @@ export function openTicket() {
   drawTicket();
 }
 
-/** Handles the buy and sell shortcuts: sets the side and focuses the price. @param {'BUY' | 'SELL'} side */
+/** Handles the buy and sell shortcuts: sets the side, and focuses the first field that the order has. @param {'BUY' | 'SELL'} side */
 export function focusTicket(side) {
   fields.side.value = side;
   if (!isOwnPrice) place('join');
   draw(drawTicket);
-  fields.price.focus();
-  fields.price.select();
+  const first = fields.type.value === 'MARKET' ? fields.quantity : fields.price;
+  first.focus();
+  first.select();
 }
 
 on('price', (price) => {

@@ -4,6 +4,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { browse, drawn, has, hasRow, isInView, isSilent, lookAt, scratch, text } from './browser.js';
 import { Exchange, eventually, until } from './exchange.js';
+import { fillForm, select } from './form.js';
 
 const CONTRACT = 'LTCUSDT.P';
 const options = ['--volatility', '0', '--symbols', 'default,PEPEUSDT,BTCUSDC'];
@@ -25,18 +26,6 @@ function interceptOrders(socket) {
     lost = '';
   });
   server.onMessage((message) => (isCut ? socket.close() : socket.send(message)));
-}
-
-async function fillForm(page, side, type, quantity, price) {
-  await page.check(`#ticket [value=${side}]`);
-  await page.check(`#ticket [value=${type}]`);
-  await page.fill('[name=quantity]', quantity);
-  if (price) await page.fill('[name=price]', price);
-}
-
-async function select(page, symbol) {
-  await page.click(`#symbols [data-symbol="${symbol}"]`);
-  await until('a default price', () => page.inputValue('[name=price]'));
 }
 
 /** Returns a function that lists the labels that the form has shown since. Some last only for a moment. */

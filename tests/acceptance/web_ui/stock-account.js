@@ -148,6 +148,10 @@ async function getBoughtIn(page) {
   await limit('maker', 'SELL', 200, 'BBB', 95);
   await has(page, '#stock-account .warn', /^Cash debt: 1,000\.00 USD\.$/);
   await hasRow(page, '#mine', /Buy-in of BBB .* Filled/);
+  await page.click('#mine tr:has-text("Buy-in of BBB") .name');
+  await has(page, '#life', /^(?!.*Passed all).*Fully filled/s);
+  await picture(page, 'stock-account-buy-in-trail');
+  await page.keyboard.press('Escape');
   await hasRow(page, '#stock-account', /^Cash \| −1,000\.00$/);
   await hasRow(page, '#stock-account', /^Buying power \| 0\.00$/);
   await has(page, '#stock-positions header', /^Positions1 long[^,]/);

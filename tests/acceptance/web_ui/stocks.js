@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
-import { SIZES, browse, drawn, has, hasNoOverlap, hasRow, isAccessible, isSilent, picture, scratch, text } from './browser.js';
+import { SIZES, browse, drawn, has, hasNoOverlap, hasRow, isAccessible, isSilent, lookAt, picture, scratch, text } from './browser.js';
 import { Exchange, eventually, until } from './exchange.js';
 
 const [binary, bot, ...botArguments] = process.argv.slice(2);
@@ -89,8 +89,29 @@ async function place(page, timeInForce, price) {
   await hasRow(page, '#mine', new RegExp(`(Limit|Stop loss) ${timeInForce} .*\\| ${price}\\.00 .* Open`));
 }
 
+async function offerOnlyValidTimes(page) {
+  const offered = () => page.$$eval('[name=timeInForce] option:enabled', (options) => options.map(({ value }) => value).join(' '));
+  await page.selectOption('[name=timeInForce]', 'CLS');
+  const expected = { MARKET: 'DAY GTC CLS', STOP_LOSS: 'DAY GTC GTD', LIMIT_MAKER: 'DAY GTC GTD', LIMIT: 'DAY GTC GTD CLS' };
+  for (const [type, times] of Object.entries(expected)) {
+    await page.check(`#ticket [value=${type}]`);
+    await eventually(async () => assert.equal(await offered(), times, type));
+    assert.ok(times.includes(await page.inputValue('[name=timeInForce]')), type);
+  }
+}
+
+async function explainAnOrderForTheClose(page) {
+  assert.ok(await page.isDisabled('#ticket [value=LIMIT_MAKER]'), 'an auction takes no maker order');
+  await page.click('#mine tr:has-text("Limit CLS"):has-text("23.00") .name');
+  await has(page, '#life', /closing auction collects orders.*scheduled for \d{4}-\d\d-\d\d [\d:]{8} UTC; it can trade if .* 23 or lower/);
+  assert.doesNotMatch(await text(page, '#life'), /pass through/);
+  await lookAt(page, 'stocks-auction-trail', { coversView: true });
+  await page.keyboard.press('Escape');
+}
+
 async function watchTheClose(page) {
   await show(page, 'trade');
+  await offerOnlyValidTimes(page);
   await place(page, 'GTD', '17');
   await page.locator('#mine [data-state=open] .cancel button').click();
   await hasRow(page, '#mine', /Limit GTD .* Canceled/);
@@ -115,6 +136,7 @@ async function watchTheClose(page) {
   const before = await text(page, '#auction');
   await until('more interest', async () => (await text(page, '#auction')) !== before);
   await look(page, 'auction');
+  await explainAnOrderForTheClose(page);
 }
 
 async function killLeaderAndClose(page) {

@@ -44,6 +44,10 @@ def test_no_order_is_misstated_and_one_action_sends_one_request(run_in_browser, 
     assert "everything passed" in run_in_browser("outcomes.js", binary)
 
 
+def test_explanations_rejections_and_the_form_agree_with_the_market(run_in_browser, binary):
+    assert "everything passed" in run_in_browser("explanations.js", binary)
+
+
 def test_the_venues_view_shows_a_stale_a_resyncing_and_a_lost_venue(run_in_browser, binary, tmp_path):
     control = tmp_path / "failure"
     control.write_text("")

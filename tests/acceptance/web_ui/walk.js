@@ -87,7 +87,6 @@ async function trade(exchange) {
   await has(page, '#life .lead', /canceled/);
   await page.keyboard.press('Escape');
   await page.check('[value=LIMIT_MAKER]');
-  await page.click('[data-at=cross]');
   await page.locator('[name=price]').fill(await marketablePrice(page));
   await page.click('#go');
   await has(page, '#result', /Rejected -2010/);
