@@ -19,7 +19,7 @@ const REJECTIONS = [
   ],
   [{ price: '90', quantity: '1.0005' }, /\| 1\.0005 \| 90 \|.*quantity 1\.0005, step 0\.001$/],
   [{ price: '90', quantity: '0.01' }, /NOTIONAL\): value 0\.9, minimum 5$/],
-  [{ price: '90.0000000010' }, /\| 1 \| 90\.0000000010 \|.*too much precision$/],
+  [{ price: '90.0000000010' }, /\| 1 \| 90\.0000000010 \|.*too many decimal places: price 90\.000000001, tick 0\.01$/],
   [
     { type: 'STOP_LOSS_LIMIT', price: '95', stopPrice: '94.005' },
     /Stop loss limit \| 1 \| 95 \| 94\.005 \|.*stop price 94\.005, tick 0\.01$/,
