@@ -4,8 +4,6 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use rustix::process::getpgrp;
-
 /// A running process.
 pub struct Neighbor {
     pub id: u32,
@@ -37,10 +35,19 @@ pub fn own_socket_paths() -> BTreeSet<PathBuf> {
 
 /// Returns paths that lead to the open files of this process's group. A shell gives each pipeline its own.
 pub fn open_files_of_own_group() -> Vec<PathBuf> {
-    let is_member = |process: &Neighbor| process.group() == Some(getpgrp().as_raw_pid());
+    let own_group = group_at(Path::new("/proc/self"));
+    let is_member =
+        |process: &Neighbor| own_group.is_some() && group_at(&process.folder()) == own_group;
     let folders =
         all().filter(is_member).flat_map(|process| fs::read_dir(process.folder().join("fd")));
     folders.flatten().flatten().map(|entry| entry.path()).collect()
+}
+
+/// The group is 0 for a kernel thread, and for a process whose group began outside its container. rustix cannot return that.
+fn group_at(process: &Path) -> Option<i32> {
+    let status = fs::read_to_string(process.join("stat")).ok()?;
+    let (_, after_name) = status.rsplit_once(')')?;
+    after_name.split_whitespace().nth(2)?.parse().ok()
 }
 
 fn network_namespace_at(process: &Path) -> io::Result<String> {
@@ -50,13 +57,6 @@ fn network_namespace_at(process: &Path) -> io::Result<String> {
 impl Neighbor {
     pub(crate) fn folder(&self) -> PathBuf {
         PathBuf::from(format!("/proc/{}", self.id))
-    }
-
-    /// A kernel thread has the group 0, which `rustix::process::getpgid` cannot return.
-    fn group(&self) -> Option<i32> {
-        let status = fs::read_to_string(self.folder().join("stat")).ok()?;
-        let (_, after_name) = status.rsplit_once(')')?;
-        after_name.split_whitespace().nth(2)?.parse().ok()
     }
 
     /// Returns `None` if it has ended, or belongs to another user.
@@ -110,7 +110,7 @@ mod tests {
         let listener = UnixListener::bind(&path).unwrap();
         let own = all().find(|process| process.id == std::process::id()).unwrap();
         assert_eq!(own.network_namespace(), own_network_namespace().ok());
-        assert_eq!(own.group(), Some(getpgrp().as_raw_pid()));
+        assert_eq!(group_at(&own.folder()), Some(rustix::process::getpgrp().as_raw_pid()));
         assert!(own.socket_paths().contains(&path));
         drop(listener);
         assert!(!own.socket_paths().contains(&path));
