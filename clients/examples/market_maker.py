@@ -29,7 +29,7 @@ API_URL = os.environ["BASE_WS"] + "/ws-api/v3"
 DEPTH_URL = f"{os.environ['BASE_WS']}/ws/{SYMBOL.lower()}@depth@100ms"
 LEDGER_FILE = Path(os.environ.get("BOT_DIR", ".")) / "ledger.json"
 
-DISTANCE = Decimal("0.001")  # of each quote from the mid price
+DISTANCE = Decimal(os.environ.get("DISTANCE", "0.001"))  # of each quote from the mid price
 ORDER_VALUE = 500  # in the quote asset
 POSITION_VALUE_MAX = 1000  # from there on, the bot quotes only the side that reduces its position
 QUOTE_INTERVAL_SECONDS = 1

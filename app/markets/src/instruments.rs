@@ -14,6 +14,7 @@ use protocol::instrument::{
     AssetName, FILTER_MAX, LotSize, PercentPriceBySide, PriceFilter, Symbol, TrailingDelta, filter,
 };
 use protocol::mirror::{MirrorPolicy, SetMirror, WithdrawMirror};
+use protocol::rounds::MARKET_FUNDS;
 use protocol::{
     Amount, Command, Envelope, FeeScope, InstrumentDefinition, InstrumentStatus, Price, Quantity,
     SCALE, Stamp, StpMode, Text, TransferDirection,
@@ -322,7 +323,7 @@ fn deposits(
         });
         let mirror = (!is_wallet).then_some((AccountName::new(MIRROR_ACCOUNT)?, MIRROR_FUNDS));
         for (account, amount) in users.chain(mirror) {
-            let transfer = Text::new(&format!("mirror/{account}/{asset}"))?;
+            let transfer = Text::new(&format!("{MARKET_FUNDS}{account}/{asset}"))?;
             let (envelope, direction) = (Envelope::INTERNAL, TransferDirection::Deposit);
             if !state.transfers.contains_key(&transfer) {
                 commands.push(

@@ -115,12 +115,8 @@ fn add(args: &Add, out: &mut dyn Write) -> Result<()> {
         })?;
         writeln!(out, "added {name} with {funds}; its key is in {}", path.display())?;
     }
-    let flag = format!("--account={}", args.names[0]);
-    Ok(writeln!(
-        out,
-        "to run a bot: {} -- python3 bot.py",
-        command_for(&["exec", &flag], &args.settings)
-    )?)
+    let exec = command_for(&["exec", &format!("--account={}", args.names[0])], &args.settings);
+    Ok(writeln!(out, "to run a bot: {} -- python3 bot.py", exec.trim_matches('`'))?)
 }
 
 fn demo_sells_short(client: &AdminClient) -> bool {
@@ -149,8 +145,11 @@ fn reset(args: &Reset, out: &mut dyn Write) -> Result<()> {
     let ranking = current_ranking(&client)?;
     let body = json!({ "names": args.names, "all": args.all, "funds": funds });
     let ended = client.request("POST", "ranking/reset", &body).map_err(|error| {
+        if !error.is::<Rejected>() {
+            return anyhow!("{error:#}: the reset may be incomplete, so run the command again");
+        }
         let is_unknown = |name: &&String| names_in(&ranking).all(|known| known != *name);
-        match args.names.iter().find(is_unknown).filter(|_| error.is::<Rejected>()) {
+        match args.names.iter().find(is_unknown) {
             Some(name) => anyhow!("{error:#}: {}", choices(name, names_in(&ranking))),
             None => error,
         }

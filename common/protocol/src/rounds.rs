@@ -11,12 +11,14 @@ pub const CONFIGURED_FUNDS: &str = "open/";
 pub const CHOSEN_FUNDS: &str = "--funds/";
 /// The same for the cash of the flag `--short-sales`.
 pub const SHORT_SELLERS_FUNDS: &str = "--short-sales/";
+/// The same for what a demo gives its accounts of each generated or mirrored asset.
+pub const MARKET_FUNDS: &str = "mirror/";
 /// The same for the funds of `outcry account add`.
 pub const ADDED_FUNDS: &str = "account-add/";
 
 /// Whether a reset gives the account this deposit again.
 pub fn is_starting_funds(transfer: &TransferId) -> bool {
-    let prefixes = [CONFIGURED_FUNDS, CHOSEN_FUNDS, SHORT_SELLERS_FUNDS, ADDED_FUNDS];
+    let prefixes = [CONFIGURED_FUNDS, CHOSEN_FUNDS, SHORT_SELLERS_FUNDS, MARKET_FUNDS, ADDED_FUNDS];
     prefixes.iter().any(|prefix| transfer.as_str().starts_with(prefix))
 }
 

@@ -22,18 +22,18 @@ def test_three_bots_are_ranked_and_play_a_second_round(terminal):
         background(["sh", "-ec", f"{start_bots}\nwait"], cwd=terminal.folder, env=terminal.env),
     ):
 
-        def takers_have_traded(round_number):
+        def all_have_traded(round_number):
             listed = standings(terminal)
-            takers = [listed.get(name, {}) for name in ["alice", "bob"]]
-            return all(taker.get("round") == round_number and taker["fills"] > 0 for taker in takers)
+            bots = [listed.get(name, {}) for name in BOTS]
+            return all(bot.get("round") == round_number and bot["fills"] > 0 for bot in bots)
 
-        until(lambda: takers_have_traded(1), "fills in the first round")
+        until(lambda: all_have_traded(1), "fills in the first round")
         [(_, shown)] = blocks(PAGE, "text")
         table = terminal.run(show)
         assert table.split("\n")[0].split() == shown.split("\n")[0].split()
         assert all(name in table for name in BOTS) and "demo-maker" not in table
         assert "a new one has begun for 3 accounts" in terminal.run(reset)
-        until(lambda: takers_have_traded(2), "fills in the second round")
+        until(lambda: all_have_traded(2), "fills in the second round")
 
 
 def test_a_bot_gets_only_the_key_of_its_account(terminal):

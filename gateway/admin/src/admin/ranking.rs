@@ -42,7 +42,7 @@ pub(super) struct RankedAccount {
 pub(crate) async fn follow(gateway: Arc<Gateway>) {
     loop {
         tokio::time::sleep(background_interval(FOLLOW_INTERVAL)).await;
-        if gateway.views().views.controls.has_added_accounts {
+        if !gateway.views().views.controls.added_funds.is_empty() {
             // The next request gets the same error.
             let _ = Admin { gateway: &gateway, body: &[], query: "" }.read_ranking(false).await;
         }

@@ -108,11 +108,10 @@ impl Admin<'_> {
         let ended = self.end_round(&reset).await;
         // The bots must trade again even if a step has failed.
         let mut resumed = Outcome::default();
-        self.run_steps(&reset.resume_trading(), &mut resumed).await;
+        let releases = reset.resume_trading(&self.core()?.views);
+        self.run_steps(&releases, &mut resumed).await;
         let mut ended = ended?;
-        resumed.check(
-            "the new round has begun, but some accounts are still stopped by their kill switch",
-        )?;
+        resumed.check("some accounts are still stopped, so send the reset again")?;
         if let Some(accounts) = ended["accounts"].as_array_mut() {
             accounts
                 .retain(|account| chosen.iter().any(|own| account["name"] == own.name.as_str()));
@@ -124,7 +123,8 @@ impl Admin<'_> {
     async fn end_round(&self, reset: &Reset) -> Result<serde_json::Value, ApiError> {
         const UNFINISHED: &str = "the reset is not complete, so send it again";
         let mut outcome = Outcome::default();
-        self.run_steps(&reset.stop_trading(), &mut outcome).await;
+        let stops = reset.stop_trading(&self.core()?.views);
+        self.run_steps(&stops, &mut outcome).await;
         outcome.check(UNFINISHED)?;
         let (_, ended) = self.current_ranking().await?;
         for plan in [Reset::remove_positions, Reset::restore_funds, Reset::begin_rounds] {
@@ -249,7 +249,7 @@ fn plan_reset(
         let funds = Vec::from_iter(
             deposits(views, funds)?.iter().map(|deposit| (deposit.id, deposit.amount)),
         );
-        reset.add(views, find(views, &ranked.name)?, &funds);
+        reset.add(find(views, &ranked.name)?, &funds);
     }
     Ok(reset)
 }

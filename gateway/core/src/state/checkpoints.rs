@@ -34,6 +34,8 @@ pub(super) type Balances = BTreeMap<(AccountId, AssetId), Amount>;
 pub struct Checkpoint {
     pub stamp: Stamp,
     balances: Balances,
+    /// The highest id of an account.
+    last_account: Option<AccountId>,
     /// Commands that place the open orders again, in the order of their priority.
     orders: Vec<Command>,
     statuses: Vec<(Symbol, InstrumentStatus)>,
@@ -50,6 +52,7 @@ impl Checkpoint {
         Checkpoint {
             stamp: views.stamp,
             balances: balances_of(local_accounts(views)),
+            last_account: views.accounts.iter().map(|account| account.id).max(),
             orders: open(views),
             statuses: statuses(views),
             halted_phases: halted_phases(views),
@@ -88,7 +91,11 @@ impl Checkpoint {
         commands.extend(remove_loans(views, local_accounts(views)));
         commands.extend(self.loans.restore_settings(views));
         commands.extend(openings(views));
-        commands.extend(transfers(views, &balances_of(local_accounts(views)), &self.balances));
+        commands.extend(transfers(
+            views,
+            &balances_of(local_accounts(views)),
+            &self.wanted_balances(views),
+        ));
         commands.extend(self.futures.restore_settings(views));
         let shared = self
             .futures
@@ -111,6 +118,13 @@ impl Checkpoint {
         commands.extend(window_s.map(set_window));
         commands.extend(begin_round(views, AccountName::EMPTY));
         commands
+    }
+
+    /// An account that was added to the ranking since the checkpoint gets its starting funds. Any other new one is emptied.
+    fn wanted_balances(&self, views: &Views) -> Balances {
+        let added = views.controls.added_funds.iter();
+        let later = added.filter(|((account, _), _)| Some(*account) > self.last_account);
+        self.balances.iter().chain(later).map(|(place, amount)| (*place, *amount)).collect()
     }
 
     /// Returns the commands that close the markets that were closed.

@@ -8,7 +8,7 @@ use protocol::command::RiskLimits;
 use protocol::mirror::MirrorSet;
 use protocol::rounds::is_of_added_account;
 use protocol::rules::RULES_BROKER_MARGIN;
-use protocol::{AccountId, AssetId, Event, InstrumentId, Stamp};
+use protocol::{AccountId, Amount, AssetId, Event, InstrumentId, Stamp};
 
 /// The current settings, built from events.
 #[derive(Debug, Default)]
@@ -29,8 +29,8 @@ pub struct Controls {
     pub countdowns: BTreeSet<(AccountId, InstrumentId)>,
     /// The accounts that have a pending margin call, each with its currency.
     pub margin_calls: BTreeSet<(AccountId, AssetId)>,
-    /// `outcry account add` has made an account.
-    pub has_added_accounts: bool,
+    /// The starting funds of the accounts that `outcry account add` has made.
+    pub added_funds: BTreeMap<(AccountId, AssetId), Amount>,
 }
 
 impl Controls {
@@ -44,8 +44,8 @@ impl Controls {
                     false => self.risk.insert(entry, set.limits),
                 };
             }
-            Event::TransferExecuted(executed) => {
-                self.has_added_accounts |= is_of_added_account(&executed.transfer);
+            Event::TransferExecuted(deposit) if is_of_added_account(&deposit.transfer) => {
+                self.added_funds.insert((deposit.account, deposit.asset), deposit.amount);
             }
             Event::RulesSet(set) => self.rules_version = set.rules,
             Event::IdempotencyWindowSet(set) => self.idempotency_window_s = set.window_s,

@@ -30,26 +30,19 @@ pub fn begin_round(views: &Views, account: AccountName) -> Option<Command> {
 #[derive(Debug, Default)]
 pub struct Reset {
     accounts: BTreeMap<AccountId, AccountName>,
-    /// Those whose kill switch is not engaged. The others stay stopped after the reset.
-    trading: Vec<AccountName>,
     funds: Balances,
 }
 
 impl Reset {
     /// Adds an account with the funds that it will have.
-    pub fn add(&mut self, views: &Views, account: &Account, funds: &[(AssetId, Amount)]) {
-        if self.accounts.insert(account.id, account.name).is_some() {
-            return;
-        }
-        if !views.controls.stopped.contains(&account.id) {
-            self.trading.push(account.name);
-        }
+    pub fn add(&mut self, account: &Account, funds: &[(AssetId, Amount)]) {
+        self.accounts.insert(account.id, account.name);
         self.funds.extend(funds.iter().map(|&(asset, amount)| ((account.id, asset), amount)));
     }
 
     /// Cancels the orders, and rejects those that the bots send during the other steps.
-    pub fn stop_trading(&self) -> Vec<Command> {
-        self.kill_switches(true)
+    pub fn stop_trading(&self, views: &Views) -> Vec<Command> {
+        self.set_kill_switches(views, true)
     }
 
     pub fn remove_positions(&self, views: &Views) -> Vec<Command> {
@@ -67,16 +60,16 @@ impl Reset {
         self.accounts.values().filter_map(|name| begin_round(views, *name)).collect()
     }
 
-    pub fn resume_trading(&self) -> Vec<Command> {
-        self.kill_switches(false)
+    /// It also releases a switch that was engaged before, because an interrupted reset may have left it so.
+    pub fn resume_trading(&self, views: &Views) -> Vec<Command> {
+        self.set_kill_switches(views, false)
     }
 
-    fn kill_switches(&self, engaged: bool) -> Vec<Command> {
+    fn set_kill_switches(&self, views: &Views, engaged: bool) -> Vec<Command> {
         let envelope = Envelope::INTERNAL;
-        self.trading
-            .iter()
-            .map(|&account| SetKillSwitch { envelope, account, engaged }.into())
-            .collect()
+        let all = self.accounts.iter();
+        let changing = all.filter(|(id, _)| views.controls.stopped.contains(id) != engaged);
+        changing.map(|(_, &account)| SetKillSwitch { envelope, account, engaged }.into()).collect()
     }
 
     fn own_accounts<'a>(&'a self, views: &'a Views) -> impl Iterator<Item = &'a Account> {

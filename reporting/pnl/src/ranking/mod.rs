@@ -9,8 +9,8 @@ mod valuation;
 
 use std::collections::BTreeMap;
 
-use protocol::event::{AccountDefined, Trade};
-use protocol::rounds::RoundBegan;
+use protocol::event::{AccountDefined, Trade, TransferExecuted};
+use protocol::rounds::{RoundBegan, is_of_added_account};
 use protocol::{AccountId, Event, SECOND_NS, Stamp};
 use rkyv::with::AsVec;
 use rkyv::{Archive, Deserialize, Serialize};
@@ -116,7 +116,7 @@ impl Ranking {
             Event::LoanChanged(changed) => self.apply_to_owner(changed.account, event),
             Event::PositionChanged(changed) => self.apply_to_owner(changed.account, event),
             Event::BorrowFeeCharged(charged) => self.apply_to_owner(charged.account, event),
-            Event::TransferExecuted(transfer) => self.apply_to_owner(transfer.account, event),
+            Event::TransferExecuted(transfer) => self.transfer(transfer),
             Event::AssetDefined(_)
             | Event::InstrumentDefined(_)
             | Event::ContractDefined(_)
@@ -186,13 +186,24 @@ impl Ranking {
 
     fn accept_order(&mut self, owner: AccountId, event: &Event) {
         if self.accounts.contains_key(&owner) {
-            let prices = self.valuation.take_reference_prices();
-            if !prices.is_empty() {
-                self.set_prices(&prices);
-                // Holdings that have just got a value count in the return of the trades that follow.
-                self.accounts.values_mut().for_each(|account| account.record_value(self.now));
-            }
+            self.set_reference_prices();
             self.apply_to_owner(owner, event);
+        }
+    }
+
+    fn transfer(&mut self, transfer: &TransferExecuted) {
+        if is_of_added_account(&transfer.transfer) {
+            self.set_reference_prices();
+        }
+        self.apply_to_owner(transfer.account, &(*transfer).into());
+    }
+
+    fn set_reference_prices(&mut self) {
+        let prices = self.valuation.take_reference_prices();
+        if !prices.is_empty() {
+            self.set_prices(&prices);
+            // Holdings that have just got a value count in the return of the trades that follow.
+            self.accounts.values_mut().for_each(|account| account.record_value(self.now));
         }
     }
 

@@ -99,7 +99,7 @@ impl Valuation {
         changed
     }
 
-    /// Returns the first prices of the new symbols that have no source of prices. Call it when trading begins: a source
+    /// Returns the first prices of the new symbols that have no source of prices. Call it once users act: a source
     /// is set some commands after its symbol, and the step to its first price would count as a profit.
     pub(super) fn take_reference_prices(&mut self) -> Vec<NewPrice> {
         let mut prices = Vec::new();

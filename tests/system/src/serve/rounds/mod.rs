@@ -165,6 +165,11 @@ fn a_symbol_that_bots_quote_is_valued_at_its_generated_price() {
     }
     let holder = standing(&ranking(&server), "holder");
     assert!(signed_units(&holder["maxDrawdown"]) > UNIT / 10, "{holder}");
+
+    let balances = server.trader("demo-a").balances();
+    steer(&setting, &["account", "reset", "demo-a"]).unwrap();
+    assert!(balances["SOL"].0 > 0);
+    assert_eq!(server.trader("demo-a").balances(), balances);
 }
 
 #[test]
@@ -201,10 +206,8 @@ fn a_reset_restores_the_funds_of_a_bot_that_keeps_trading() {
     assert_eq!((alice.balances()["USDT"], alice.balances()["LTC"]), ((10_000 * UNIT, 0), (0, 0)));
     alice.limit("LTCUSDT", "BUY", "1", "50").ok();
     assert_eq!(rows(&alice.get("/api/v3/myTrades", &[("symbol", "LTCUSDT")])).len(), 1);
-    assert_eq!(
-        server.admin("GET", "kill-switch", &Value::Null).ok()["accounts"],
-        json!(["stopped"])
-    );
+    // An interrupted reset leaves a switch engaged in the same way.
+    assert_eq!(server.admin("GET", "kill-switch", &Value::Null).ok()["accounts"], json!([]));
     let all = ranking(&server);
     assert_eq!([&standing(&all, "alice")["round"], &standing(&all, "demo-a")["round"]], [6, 1]);
 }
@@ -234,6 +237,10 @@ fn a_revert_begins_the_figures_anew() {
     let folder = tempfile::tempdir().unwrap();
     let server = Setting::quiet(folder.path(), "").start();
     server.admin("POST", "checkpoints", &json!({ "name": "start" })).ok();
+    add(&server, &["late"], &json!({ "USDT": "10000", "LTC": "100" }));
+    let late_value = || signed_units(&standing(&ranking(&server), "late")["value"]);
+    assert_eq!(late_value(), 20_000 * UNIT);
+    trade(&server, "late", "demo-b", "10", "100");
     trade(&server, "demo-a", "demo-b", "10", "100");
     trade(&server, "demo-b", "demo-a", "10", "80");
     server.admin("POST", "checkpoints/start/revert", &json!({})).ok();
@@ -242,6 +249,8 @@ fn a_revert_begins_the_figures_anew() {
         assert_eq!([&fresh["profit"], &fresh["fees"], &fresh["maxDrawdown"]], ["0.00000000"; 3]);
         assert_eq!(fresh["fills"], 0);
     }
+    let late = server.trader("late").balances();
+    assert_eq!((late["USDT"], late["LTC"]), ((10_000 * UNIT, 0), (100 * UNIT, 0)));
 }
 
 #[test]
