@@ -60,6 +60,13 @@ def test_a_month_that_is_dated_by_a_local_midnight_has_no_gap(binary: Path, tmp_
     assert "gaps    none" in shown
 
 
+@pytest.mark.parametrize("first, step", [(date(2024, 1, 28), 30), (date(2022, 1, 1), 30), (date(2024, 1, 1), 28)])
+def test_rows_with_a_constant_step_are_no_months(binary: Path, tmp_path: Path, first: date, step: int) -> None:
+    shown = info(binary, coin(tmp_path, [first + number * step * DAY for number in range(12)]))
+    assert f"span    {first}T00:00:00Z" in shown
+    assert "gaps    none" in shown
+
+
 def test_months_give_way_to_days_that_cover_a_part_of_them(binary: Path, tmp_path: Path) -> None:
     days = write(tmp_path, [(MONTHS[0] + number * DAY, 100) for number in range(10)], name="BTCUSDT-1d")
     shown = info(binary, days, coin(tmp_path, MONTH_ENDS))

@@ -108,11 +108,21 @@ impl Dating<'_> {
             match longest.unwrap_or(0) {
                 0 | 1 => {}
                 WEEK_DAYS => self.place_weeks(run, stated)?,
-                days if MONTH_DAYS.contains(&days) => place_months(run, stated)?,
+                days if MONTH_DAYS.contains(&days) && !self.has_constant_steps(run) => {
+                    place_months(run, stated)?;
+                }
                 days => place_other_lengths(run, days, stated)?,
             }
         }
         Ok(periods)
+    }
+
+    /// No three calendar months in a row have the same length, so a coin's rows with such steps are periods like `30d`.
+    /// The rows of a stock can have any steps, because holidays move them.
+    fn has_constant_steps(&self, rows: &[Period]) -> bool {
+        let steps =
+            Vec::from_iter(rows.array_windows().map(|[row, next]| next.first.abs_diff(row.first)));
+        self.calendar.is_none() && steps.len() >= 3 && steps.iter().all(|step| *step == steps[0])
     }
 
     /// A source writes a date as its midnight in some zone, or as the time of the open or the close.

@@ -322,12 +322,25 @@ pub(crate) fn any_ticker_in_name(name: &str) -> Option<String> {
     Some(normalized(word)).filter(|ticker| is_ticker && !ticker.is_empty())
 }
 
-/// The ticker in `aapl.us.txt`, `PETR4.csv` or `ALL.csv`, for a stock of which nothing else says the symbol.
+/// The ticker in `aapl.us.txt`, `PETR4.csv` or `ALL.csv`, for a stock of which nothing else says the symbol. A number may be a
+/// year, and in `yahoo_aapl.csv` either word may be the ticker, so those names have none.
 pub(crate) fn first_word_of_name(name: &str) -> Option<String> {
-    let word = name.split(|letter: char| !letter.is_ascii_alphanumeric()).next()?;
+    let stem = name.split('.').next()?;
+    let mut words = stem.split(|letter: char| !letter.is_ascii_alphanumeric());
+    let word = words.next()?;
     let ticker = word.to_ascii_uppercase();
     let is_common = word != ticker && COMMON_WORDS.contains(&ticker.as_str());
-    ((1..=TICKER_LETTERS_MAX).contains(&ticker.len()) && !is_common).then_some(ticker)
+    let is_possible = ticker.len() <= TICKER_LETTERS_MAX && has_letter(word) && !is_common;
+    let is_no_ticker = |other: &str| {
+        !has_letter(other)
+            || COMMON_WORDS.contains(&other.to_ascii_uppercase().as_str())
+            || other.to_ascii_lowercase().parse::<Interval>().is_ok()
+    };
+    (is_possible && words.all(is_no_ticker)).then_some(ticker)
+}
+
+fn has_letter(word: &str) -> bool {
+    word.bytes().any(|byte| byte.is_ascii_alphabetic())
 }
 
 /// The coin in `Bitcoin Cash_1_1_2024-2_1_2024_historical_data_coinmarketcap.csv`. Its rows do not have its ticker.
@@ -351,6 +364,21 @@ mod tests {
         assert!(options.wants("SOLUSDT"));
         assert_eq!(options.only_symbol().unwrap(), "SOLUSDT");
         assert_eq!(options.assets("SOLUSDT"), Some(("SOL".to_owned(), "USDT".to_owned())));
+    }
+
+    #[test]
+    fn a_first_word_is_a_ticker_only_if_no_other_word_could_be() {
+        for (name, expected) in [
+            ("aapl.us.txt", "AAPL"),
+            ("PETR4.csv", "PETR4"),
+            ("msft_daily_2024-01.csv", "MSFT"),
+            ("msft_1d.csv", "MSFT"),
+            ("2024.csv", ""),
+            ("yahoo_aapl.csv", ""),
+            ("prices.csv", ""),
+        ] {
+            assert_eq!(first_word_of_name(name).unwrap_or_default(), expected, "{name}");
+        }
     }
 
     #[test]
