@@ -56,6 +56,8 @@ pub struct Changes<'a> {
     /// Read from the log when it is first needed.
     admin_changes: Option<AdminChanges>,
     records: BTreeMap<u64, FieldChecksums>,
+    /// They go before the other records, so that an interrupted start forgets none.
+    revocations: BTreeMap<u64, FieldChecksums>,
     kept: BTreeSet<u64>,
 }
 
@@ -77,6 +79,7 @@ impl<'a> Changes<'a> {
             stated: BTreeSet::new(),
             admin_changes: None,
             records: BTreeMap::new(),
+            revocations: BTreeMap::new(),
             kept: BTreeSet::new(),
         }
     }
@@ -151,7 +154,7 @@ impl<'a> Changes<'a> {
             (COMPLETE, Provenance::Other.record(&[has_provenance.into()])),
         ];
         let envelope = Envelope::INTERNAL;
-        (self.records.into_iter().chain(complete))
+        (self.revocations.into_iter().chain(self.records).chain(complete))
             .filter(|(item, fields)| self.state.configuration.get(item) != Some(fields))
             .map(|(item, fields)| RecordConfiguration { envelope, item, fields }.into())
             .collect()
@@ -274,9 +277,8 @@ impl<'a> Changes<'a> {
             let is_same = current.is_none_or(|account| account.may_sell_short() == file);
             let item = Item::ShortSales(wanted.name);
             let [is_changed] = self.changed(item, [checksum(&[file.into()])], is_same)?;
-            let held = current.map(|account| account.may_sell_short().into());
-            let is_applied =
-                is_changed && self.without_revoked(item, file.into(), held) == u8::from(file);
+            let is_revoked = file && self.revoked_permissions(item) != 0;
+            let is_applied = is_changed && !is_revoked;
             wanted.short_sales = is_applied.then_some(file);
             self.note_kept(item, !is_applied);
         }
@@ -288,12 +290,9 @@ impl<'a> Changes<'a> {
         let restored = self.permissions_before_deletion(wanted).filter(|_| state.permissions == 0);
         let item = Item::Account(wanted.name);
         let listed = wanted.permissions;
-        let held = state.permissions;
         *wanted = self.merge(item, wanted.clone(), state)?;
-        if wanted.permissions == listed {
-            wanted.permissions = self.without_revoked(item, listed, Some(held));
-            self.note_kept(item, wanted.permissions != listed);
-        }
+        wanted.permissions &= !self.revoked_permissions(item);
+        self.note_kept(item, wanted.permissions != listed);
         wanted.permissions = restored.unwrap_or(wanted.permissions);
         Ok(())
     }
@@ -338,8 +337,7 @@ impl<'a> Changes<'a> {
         let [mut of_material, of_sealer] = self.material_checksums(&wanted.key, material)?;
         let current = current.map(|it| self.as_configured(wanted, file, it));
         let held = current.as_ref().map(|(_, settings)| settings);
-        let held_permissions = held.map(|settings| settings.permissions);
-        let is_revoked = self.is_material_revoked(item, of_material)
+        let is_revoked = self.is_material_revoked(wanted.key, of_material)?
             && held.is_none_or(|settings| settings.material != file.material);
         if is_revoked && let Some(record) = self.state.configuration.get(&item.id()) {
             // The key keeps the secret of a later file, and must still end with its lines.
@@ -389,10 +387,8 @@ impl<'a> Changes<'a> {
                 Some(Key { account, settings: Some(settings), ..wanted.clone() })
             }
         };
-        if let Some(settings) = merged.as_mut().and_then(|key| key.settings.as_mut())
-            && settings.permissions == file.permissions
-        {
-            settings.permissions = self.without_revoked(item, file.permissions, held_permissions);
+        if let Some(settings) = merged.as_mut().and_then(|key| key.settings.as_mut()) {
+            settings.permissions &= !self.revoked_permissions(item);
         }
         self.note_kept(item, merged.as_ref() != Some(wanted));
         Ok(merged)

@@ -72,9 +72,14 @@ impl Item {
         hash_bytes(format!("waiting\0{}", self.id()).as_bytes(), 0)
     }
 
-    /// The id of the record of what the admin API has revoked while a field had this checksum.
-    pub(super) fn revocation_id(self, field: usize, checksum: u32) -> u64 {
-        hash_bytes(format!("revoked\0{}\0{field}\0{checksum}", self.id()).as_bytes(), 0)
+    /// The id of the record of what the admin API has revoked.
+    pub(super) fn revocations_id(self) -> u64 {
+        hash_bytes(format!("revoked\0{}", self.id()).as_bytes(), 0)
+    }
+
+    /// The id of the record of a secret with this checksum, which the file has given up.
+    pub(super) fn former_secret_id(self, checksum: u32) -> u64 {
+        hash_bytes(format!("former_secret\0{}\0{checksum}", self.id()).as_bytes(), 0)
     }
 
     /// Whether builds before version 5 of the rules did not record it, because only the file could set it.

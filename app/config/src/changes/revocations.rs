@@ -1,66 +1,98 @@
 //! Remembers the secrets and permissions that the admin API has revoked, so that no earlier file brings them back.
 //!
-//! While the file keeps a value, the item's record protects what the admin API has done to it. When the file gives the
-//! value up, a record of its own takes over. Its id has the value's checksum, and its fields are 1 and the permissions
-//! that were left.
+//! A revocation shows as a difference between the state and the item's record. Before that record is replaced, the
+//! difference is added to the item's [`Revocations`], which have a record of their own.
+//!
+//! Each secret that the file gives up gets a record too. Its fields are 1, and [`Revocations::of_secrets`] at that time.
+//! If that count has grown since, the secret is revoked.
 
 use anyhow::Result;
-use protocol::command::{FieldChecksums, account_permission, key_permission};
+use protocol::command::{ApiKey, FieldChecksums, account_permission, key_permission};
 
 use super::{Changes, KEY_IS_ADDED, KEY_MATERIAL, KEY_PERMISSIONS};
 use crate::fields::checksum;
 use crate::item::{Item, Provenance};
+
+/// What the admin API has revoked of one item.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+struct Revocations {
+    /// The permissions that it has taken away, and has not granted again.
+    permissions: u8,
+    /// How often it has deleted the key, or replaced its secret.
+    of_secrets: u32,
+}
 
 impl Changes<'_> {
     /// Call it when `new` replaces the item's record.
     pub(super) fn record_revocations(&mut self, item: Item, new: &FieldChecksums) -> Result<()> {
         let state = self.state;
         let Some(old) = state.configuration.get(&item.id()) else { return Ok(()) };
-        let Some(field) = permissions_field(item) else { return Ok(()) };
-        if Provenance::of(old) == Provenance::Ended {
+        if old == new {
             return Ok(());
         }
-        if let Item::Key(key) = item {
-            if old[KEY_IS_ADDED] != 1 {
-                return Ok(());
-            }
-            if old[KEY_MATERIAL] != new[KEY_MATERIAL] {
-                let is_valid =
-                    state.keys.contains_key(&key) && self.has_recorded_material(&key, old)?;
-                let id = item.revocation_id(KEY_MATERIAL, old[KEY_MATERIAL]);
-                self.set_revocation(id, if is_valid { None } else { Some(0) });
-            }
-        }
-        if let Some(held) = self.held_permissions(item)
-            && old[field] != new[field]
+        let recorded = self.recorded_revocations(item);
+        let mut revocations = recorded;
+        revocations.permissions = self.revoked_permissions(item);
+        if let Item::Key(key) = item
+            && has_secret(old)
+            && old[KEY_MATERIAL] != new[KEY_MATERIAL]
         {
-            let is_as_listed = checksum(&[held.into()]) == old[field];
-            let id = item.revocation_id(field, old[field]);
-            self.set_revocation(id, if is_as_listed { None } else { Some(held) });
+            let given_up = Provenance::Other.record(&[1, recorded.of_secrets]);
+            self.revocations.insert(item.former_secret_id(old[KEY_MATERIAL]), given_up);
+            revocations.of_secrets = self.count_revoked_secrets(key)?;
+        }
+        if revocations != recorded {
+            let fields = [revocations.permissions.into(), revocations.of_secrets];
+            self.revocations.insert(item.revocations_id(), Provenance::Other.record(&fields));
         }
         Ok(())
     }
 
-    /// Whether the admin API has deleted or replaced the secret or public key with this checksum.
-    pub(super) fn is_material_revoked(&self, key: Item, of_material: u32) -> bool {
-        self.revocation(key.revocation_id(KEY_MATERIAL, of_material)).is_some()
+    /// Whether the admin API has deleted the key or replaced its secret, during or after the time in which the file had
+    /// the secret or public key with this checksum.
+    pub(super) fn is_material_revoked(&self, key: ApiKey, of_material: u32) -> Result<bool> {
+        let id = Item::Key(key).former_secret_id(of_material);
+        let Some(&[1, count_then, ..]) = self.state.configuration.get(&id) else {
+            return Ok(false);
+        };
+        Ok(count_then < self.count_revoked_secrets(key)?)
     }
 
-    /// The `listed` permissions, without those that the admin API took away when the file last had this list.
-    pub(super) fn without_revoked(&self, item: Item, listed: u8, held: Option<u8>) -> u8 {
-        let Some(field) = permissions_field(item) else { return listed };
-        // The admin API has granted them again.
-        if held == Some(listed) {
-            return listed;
+    /// The permissions that no file can give the item. It has none of them now.
+    pub(super) fn revoked_permissions(&self, item: Item) -> u8 {
+        let recorded = self.recorded_revocations(item).permissions;
+        let Some(held) = self.held_permissions(item) else { return recorded };
+        // No file grants a revoked permission, so one that is held again comes from the admin API.
+        (recorded | self.last_listed_permissions(item)) & !held
+    }
+
+    /// Includes a revocation of the secret that the file last had, which is not recorded yet.
+    fn count_revoked_secrets(&self, key: ApiKey) -> Result<u32> {
+        let item = Item::Key(key);
+        let recorded = self.recorded_revocations(item).of_secrets;
+        let record = self.state.configuration.get(&item.id());
+        let Some(record) = record.filter(|record| has_secret(record)) else { return Ok(recorded) };
+        if self.state.keys.contains_key(&key) && self.has_recorded_material(&key, record)? {
+            return Ok(recorded);
         }
-        match self.revocation(item.revocation_id(field, checksum(&[listed.into()]))) {
+        Ok(recorded.saturating_add(1))
+    }
+
+    /// What the file listed when it was last applied. The record has only a checksum, but there are few possible lists.
+    fn last_listed_permissions(&self, item: Item) -> u8 {
+        let Some(record) = self.state.configuration.get(&item.id()) else { return 0 };
+        if Provenance::of(record) == Provenance::Ended {
+            return 0;
+        }
+        let (field, revocable) = match item {
             // `SIGNED_ONLY` is a restriction.
-            Some(left) if matches!(item, Item::Key(_)) => {
-                listed & (left | key_permission::SIGNED_ONLY)
-            }
-            Some(left) => listed & left,
-            None => listed,
-        }
+            Item::Key(_) => (KEY_PERMISSIONS, key_permission::ALL),
+            Item::Account(_) => (1, account_permission::ALL),
+            Item::ShortSales(_) => (0, 1),
+            _ => return 0,
+        };
+        let listed = (0..=u8::MAX).find(|list| checksum(&[u128::from(*list)]) == record[field]);
+        listed.unwrap_or(0) & revocable
     }
 
     fn held_permissions(&self, item: Item) -> Option<u8> {
@@ -73,27 +105,17 @@ impl Changes<'_> {
         })
     }
 
-    /// The permissions that were left. `None` if nothing is revoked.
-    fn revocation(&self, id: u64) -> Option<u8> {
-        let [is_revoked, left, ..] = *self.state.configuration.get(&id)?;
-        u8::try_from(left).ok().filter(|_| is_revoked == 1)
-    }
-
-    fn set_revocation(&mut self, id: u64, left: Option<u8>) {
-        if let Some(left) = left {
-            self.records.insert(id, Provenance::Other.record(&[1, left.into()]));
-        } else if self.revocation(id).is_some() {
-            self.records.insert(id, FieldChecksums::default());
+    fn recorded_revocations(&self, item: Item) -> Revocations {
+        match self.state.configuration.get(&item.revocations_id()) {
+            Some(&[permissions, of_secrets, ..]) => {
+                Revocations { permissions: permissions as u8, of_secrets }
+            }
+            None => Revocations::default(),
         }
     }
 }
 
-/// The place of the permissions in an item's record.
-fn permissions_field(item: Item) -> Option<usize> {
-    match item {
-        Item::Key(_) => Some(KEY_PERMISSIONS),
-        Item::Account(_) => Some(1),
-        Item::ShortSales(_) => Some(0),
-        _ => None,
-    }
+/// Whether a key's record has the checksum of a secret. A file that puts a removed key back with a revoked secret has none.
+fn has_secret(record: &FieldChecksums) -> bool {
+    record[KEY_IS_ADDED] == 1 && record[KEY_MATERIAL] != 0
 }

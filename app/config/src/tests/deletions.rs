@@ -379,8 +379,8 @@ fn an_account_that_the_admin_api_has_restricted_returns_with_that_restriction() 
         exchange.state.accounts[&name("bob")].permissions
     };
     assert_eq!(permissions_after(&with_bob), permissions);
-    let edited = format!("{with_bob}permissions = [\"TRADE\"]\n");
-    assert_eq!(permissions_after(&edited), account_permission::TRADE);
+    let edited = format!("{with_bob}permissions = [\"TRADE\", \"DEPOSIT\"]\n");
+    assert_eq!(permissions_after(&edited), permissions);
 }
 
 #[test]
@@ -487,4 +487,71 @@ fn a_revoked_permission_returns_with_no_earlier_file() {
             assert_eq!(permissions(&exchange), granted, "{between}");
         }
     }
+}
+
+#[test]
+fn a_deleted_key_returns_with_no_secret_that_it_ever_had() {
+    let key = name("a-key-that-is-long");
+    let with = |secret: &str| {
+        file(Place::Account, &KEY.replace("\"secret\" }", &format!("\"{secret}\" }}")))
+    };
+    let removed = file(Place::Account, "key = [{ key = \"a-key-that-is-long\", remove = true }]");
+    for between in [with("third"), plain(), removed] {
+        let mut exchange = Exchange::of(&with("first"));
+        exchange.restart(&with("second"));
+        exchange.restart(&with("third"));
+        exchange.by_admin(RemoveKey { envelope: Envelope::INTERNAL, key });
+        for secret in ["first", "second", "third", "first"] {
+            exchange.restart(&between);
+            exchange.restart(&with(secret));
+            assert!(!exchange.state.keys.contains_key(&key), "{secret} after {between}");
+        }
+
+        // A secret from after the deletion is not revoked, whatever file comes in between.
+        for text in [with("new"), between.clone(), with("first"), with("new")] {
+            exchange.restart(&text);
+        }
+        assert!(exchange.state.keys.contains_key(&key), "{between}");
+    }
+}
+
+#[test]
+fn a_revoked_permission_returns_with_no_other_list() {
+    let envelope = Envelope::INTERNAL;
+    let account = name("alice");
+    let key = name("a-key-that-is-long");
+    let with = |of_account: &str, of_key: &str| {
+        let key = KEY.replace(" }", &format!(", permissions = [{of_key}] }}"));
+        file(Place::Account, &format!("permissions = [{of_account}]\n{key}"))
+    };
+    let long = with("'TRADE', 'DEPOSIT', 'WITHDRAW'", "'TRADE', 'USER_DATA', 'UNLIMITED'");
+    let short = with("'TRADE', 'DEPOSIT'", "'TRADE', 'USER_DATA'");
+    let only_trade = with("'TRADE'", "'TRADE'");
+    let grant = |exchange: &mut Exchange, of_account: u8, of_key: u8| {
+        let node::venue::KeyState { kind, material, .. } = exchange.state.keys[&key];
+        let permissions = of_account;
+        exchange.by_admin(DefineAccount { envelope, name: account, trade_group: 0, permissions });
+        exchange.by_admin(AddKey { envelope, account, key, kind, permissions: of_key, material });
+    };
+    let held = |exchange: &Exchange| {
+        (exchange.state.accounts[&account].permissions, exchange.state.keys[&key].permissions)
+    };
+
+    let mut exchange = Exchange::of(&long);
+    exchange.restart(&short);
+    grant(&mut exchange, account_permission::DEPOSIT, key_permission::USER_DATA);
+    let all_but_trade = (
+        account_permission::DEPOSIT | account_permission::WITHDRAW,
+        key_permission::USER_DATA | key_permission::UNLIMITED,
+    );
+    for (text, expected) in [(&long, all_but_trade), (&only_trade, (0, 0)), (&long, all_but_trade)]
+    {
+        exchange.restart(text);
+        assert_eq!(held(&exchange), expected, "{text}");
+    }
+
+    grant(&mut exchange, account_permission::TRADE, key_permission::TRADE);
+    exchange.restart(&with("'DEPOSIT'", "'USER_DATA'"));
+    exchange.restart(&only_trade);
+    assert_eq!(held(&exchange), (account_permission::TRADE, key_permission::TRADE));
 }
