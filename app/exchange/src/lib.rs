@@ -17,7 +17,7 @@ fn start_components(
 
     // Its stages are the sequencer, replication, the order manager and the matching engine.
     let pipeline = Pipeline::start(start, run, node, sequence, sealer)?;
-    let JoinedProducers { supervisor, mirrors, gateway, pending_changes } =
+    let JoinedProducers { supervisor, mirrors, gateway, pending_changes, awaits_id_skip } =
         match producers.join(start, &pipeline, port.as_ref(), signals) {
             Ok(ControlFlow::Continue(joined)) => joined,
             Ok(ControlFlow::Break(restart)) => {
@@ -55,6 +55,7 @@ fn start_components(
         standby_links: pipeline.standby_links,
         supervisor,
         pending_changes,
+        awaits_id_skip,
         configuration_watch: standby,
         is_new_demo,
     }))

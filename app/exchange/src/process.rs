@@ -115,6 +115,7 @@ fn keep_running(mut start: Startup<'_>, signals: &Signals) -> Result<()> {
                  switched off. This node joins again"
             ),
             Some(Restart::Standby) => info!("the standby starts again"),
+            Some(Restart::FenceLifted) => info!("the fence is lifted: the exchange starts again"),
         }
     }
 }

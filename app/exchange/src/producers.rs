@@ -51,6 +51,8 @@ pub(super) struct JoinedProducers {
     pub(super) mirrors: Option<JoinedMirrors>,
     pub(super) gateway: Option<JoinedGateway>,
     pub(super) pending_changes: Option<PendingChanges>,
+    /// The folder is a restored backup, whose fence has refused the skip of its ids.
+    pub(super) awaits_id_skip: bool,
 }
 
 impl Producers {
@@ -94,6 +96,7 @@ impl Producers {
         let pause = || pipeline.pause(signals);
         port.iter().for_each(|port| port.set_host(gateway_options(start), &pipeline.host));
         self.set_up.set_waker(pipeline.running.waker());
+        let mut awaits_id_skip = false;
         let (supervisor, set_up) = match pipeline.shared_files.clone() {
             Some(files) => {
                 venue::set_up(
@@ -107,7 +110,7 @@ impl Producers {
                     &pipeline.running.handle(),
                     self.simulated_accounts,
                 );
-                restored::unmark(start.data());
+                awaits_id_skip = restored::unmark_unless_fenced(start.data(), &pipeline.running);
                 // A promoted standby or a restored backup goes on with the changes that waited in its cluster.
                 let has_waiting = !pipeline.run.configuration_problems.lines().is_empty();
                 let supervisor = Supervisor::open(start, &pipeline.runtime_folder, files)?;
@@ -128,7 +131,13 @@ impl Producers {
         let gateway = self.gateway.map(|it| it.join(start, pipeline, set_up, port, signals));
         let (gateway, pending_changes) = gateway.transpose()?.unzip();
         let pending_changes = pending_changes.flatten();
-        Ok(ControlFlow::Continue(JoinedProducers { supervisor, mirrors, gateway, pending_changes }))
+        Ok(ControlFlow::Continue(JoinedProducers {
+            supervisor,
+            mirrors,
+            gateway,
+            pending_changes,
+            awaits_id_skip,
+        }))
     }
 }
 

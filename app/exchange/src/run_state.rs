@@ -64,4 +64,6 @@ pub(crate) enum Restart {
     SlotTakenOver,
     /// The standby was promoted, or has fetched a snapshot.
     Standby,
+    /// A restored backup is no longer fenced, so its ids can skip ahead.
+    FenceLifted,
 }

@@ -53,6 +53,8 @@ pub(super) struct Server {
     /// `None` in a cluster, whose nodes accept no external producers.
     pub(super) supervisor: Option<Supervisor>,
     pub(super) pending_changes: Option<PendingChanges>,
+    /// The folder is a restored backup, whose fence has refused the skip of its ids.
+    pub(super) awaits_id_skip: bool,
     /// Set on a standby.
     pub(super) configuration_watch: Option<ConfigurationWatch>,
     pub(super) view_snapshots: Arc<ViewSnapshots>,
@@ -171,6 +173,10 @@ impl Server {
             let is_fenced = self.running.handle().site_role() == status::SiteRole::Fenced;
             if std::mem::replace(&mut was_fenced, is_fenced) != is_fenced {
                 record_start(start, &self.run, is_fenced);
+            }
+            // The promotion has skipped ids too, so an order that comes before the restart reuses none.
+            if self.awaits_id_skip && !is_fenced {
+                return Ok(Some(Restart::FenceLifted));
             }
             if checked_at.elapsed() >= FOLDER_CHECK_INTERVAL {
                 self.running.check_folder();
@@ -324,7 +330,7 @@ pub(super) fn record_start(start: &Startup<'_>, run: &RunState, is_fenced: bool)
 
 /// Whether the stop gives the clients notice, and ends with a snapshot.
 fn is_orderly(outcome: &Result<Option<Restart>>) -> bool {
-    matches!(outcome, Ok(None | Some(Restart::Standby)))
+    matches!(outcome, Ok(None | Some(Restart::Standby | Restart::FenceLifted)))
 }
 
 fn is_no_space(error: &anyhow::Error) -> bool {

@@ -2,14 +2,16 @@
 //!
 //! A backup has the file `DIR/restored`, with the time of its last command. The first start skips ids, and removes it.
 //! The skip grows with the backup's age, so that a second restore also passes the ids of the first one.
+//!
+//! A fenced exchange refuses the skip. It keeps the file, and starts again when its fence is lifted.
 
 use std::fs;
 use std::io::ErrorKind;
 use std::path::Path;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use bus::{Slot, Waker};
-use node::{Node, NodeFile, NodeOptions, venue};
+use node::{Node, NodeFile, NodeOptions, RunningNode, venue};
 use protocol::command::{SetRules, SkipAllIds};
 use protocol::{Command, Envelope, Stamp};
 use replication::SystemClock;
@@ -32,7 +34,17 @@ pub fn mark(copy: &Path, complete_until: Stamp) -> Result<()> {
     written.with_context(|| format!("cannot write {}", path.display()))
 }
 
-/// Call it when the skip is in the log.
+/// Call it after the set-up of a single node. Returns true if the folder stays marked, because its skip was refused.
+pub(crate) fn unmark_unless_fenced(data: &Path, node: &RunningNode) -> bool {
+    // Unlike the site's role, the cursors have a new fence before any event that follows it.
+    if node.cursors().fence().is_some() {
+        return data.join(FILE_NAME).exists();
+    }
+    unmark(data);
+    false
+}
+
+/// Call it when the engine has accepted the skip.
 pub(crate) fn unmark(data: &Path) {
     let path = data.join(FILE_NAME);
     match fs::remove_file(&path) {
@@ -62,7 +74,11 @@ pub(crate) fn add_skips(data: &Path, node: &mut Node, set_up: &mut Vec<Command>)
     let rules = node.apply.engine().rules();
     let has_commands = node.apply.engine().last_sequence().0 > 0;
     let Some(skip) = skip_command(data).filter(|_| has_commands) else { return false };
-    info!("the exchange continues a backup: all ids skip ahead, so that none is used twice");
+    if node.apply.engine().epochs().fence.is_some() {
+        info!("the backup is of a fenced exchange: all ids skip ahead when its fence is lifted");
+    } else {
+        info!("the exchange continues a backup: all ids skip ahead, so that none is used twice");
+    }
     if defines_instruments(set_up) {
         set_up.push(skip.clone());
     }
@@ -93,8 +109,9 @@ pub fn skip_ids_before_cluster(options: &NodeOptions) -> Result<()> {
         ..options.clone()
     };
     let (mut node, recovered) = Node::open(&alone, Box::new(SystemClock::default()))?;
+    let is_fenced = node.apply.engine().epochs().fence.is_some();
     let mut commands = Vec::new();
-    if add_skips(data, &mut node, &mut commands) {
+    if !is_fenced && add_skips(data, &mut node, &mut commands) {
         let (mut slot, ring) =
             Slot::new(venue::SLOT, RING_BYTES, &node.readers(), Waker::default())?;
         slot.join_once();
@@ -102,5 +119,12 @@ pub fn skip_ids_before_cluster(options: &NodeOptions) -> Result<()> {
         venue::set_up(slot, recovered.sequence, &commands, || node.poll().map(drop))?;
         node.drain()?;
     }
-    node.close()
+    node.close()?;
+    ensure!(
+        !is_fenced,
+        "this backup is of a fenced exchange, whose ids cannot skip ahead. If the site that took over is lost for good, \
+         serve this folder without the cluster settings, run `outcry standby promote --force`, stop it, and repeat \
+         this command"
+    );
+    Ok(())
 }

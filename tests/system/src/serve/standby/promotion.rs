@@ -295,3 +295,29 @@ fn a_reader_of_the_event_store_continues_at_the_new_primary() {
     let mut moved = EventFollower::resume(sites.setting(2).data(), follower.position()).unwrap();
     until("both orders", || poll(&mut moved) == placed);
 }
+
+#[test]
+fn the_restored_backup_of_a_fenced_primary_skips_its_ids_when_the_fence_is_lifted() {
+    let sites = Sites::new(2);
+    let setting = sites.setting(1);
+    let primary = setting.start();
+    let key = primary.key("demo-a", &UNLIMITED);
+    let standby = sites.new_standby(2, &[1]).start();
+    until("the promotion", || sites.promote(2, &standby, false));
+    primary.stop();
+    standby.stop();
+    let backup = sites.folder.path().join("backup");
+    output(|out| outcry::copies::backup(&setting.data(), &backup, out)).unwrap();
+    fs::remove_dir_all(setting.data()).unwrap();
+    output(|out| outcry::copies::restore(&backup, &setting.data(), out)).unwrap();
+
+    let marker = setting.data().join("restored");
+    let restored = setting.start();
+    assert_rejects_orders(&restored, &key);
+    assert!(marker.exists());
+    sites.promote(1, &restored, true).unwrap();
+    until("the skip", || !marker.exists());
+    until("the restart", || is_ready(&restored));
+    // The promotion alone skips fewer ids than this.
+    assert!(bid(&restored, &key) >= 2_000_000_000_000);
+}
