@@ -5,7 +5,7 @@ use std::path::Path;
 
 use anyhow::{Context, Result, bail, ensure};
 use bus::SavedViews;
-use node::{Fingerprint, commands_in, runtime_folder};
+use node::{Fingerprint, NodeFile, commands_in, runtime_folder, with_advice_for_cluster};
 use protocol::{
     COMMAND_SCHEMA, Command, EVENT_SCHEMA, Event, FeedEvent, RecordError, RecordView, Records,
     RollingHash,
@@ -30,7 +30,11 @@ pub fn verify_with(
     check: impl FnOnce(&Folder, &mut dyn Write) -> Result<bool>,
     out: &mut dyn Write,
 ) -> Result<bool> {
-    verify_opened(|| Folder::open(data), check, out)
+    verify_opened(|| Folder::open(data), check, out).map_err(|error| {
+        // The damage may have prevented the folder from being opened.
+        let in_cluster = NodeFile::read(&store::Disk, data).is_ok_and(|file| file.in_cluster);
+        if in_cluster { with_advice_for_cluster(error) } else { error }
+    })
 }
 
 /// As [`verify`], for a caller that has stopped the node or copied its folder. It expects unconfirmed commands, so
@@ -60,7 +64,7 @@ fn verify_opened(
             Ok(outcome) => writeln!(out, "replay: {outcome}, equal to the event log")?,
             Err(error) => {
                 is_intact = false;
-                writeln!(out, "replay: {error:#}")?;
+                writeln!(out, "replay: {:#}", with_advice(folder, error))?;
             }
         }
     }
@@ -98,19 +102,19 @@ fn verify_log(folder: &Folder, kind: LogKind, durable: u64, out: &mut dyn Write)
         verified.tail.sequence
     )?;
     let mut is_intact = true;
-    match &verified.problem {
+    match verified.problem {
         Some(problem) if verified.is_torn_tail => {
             writeln!(out, "{name}: torn tail, a start cuts it off: {problem}")?;
         }
         Some(problem) => {
             is_intact = false;
-            writeln!(out, "{name}: {problem}")?;
+            writeln!(out, "{name}: {:#}", with_advice(folder, problem.into()))?;
         }
         None => {}
     }
     if let Err(error) = verify_records(folder, kind, verified.tail.position) {
         is_intact = false;
-        writeln!(out, "{name}: {error:#}")?;
+        writeln!(out, "{name}: {:#}", with_advice(folder, error))?;
     }
     Ok(is_intact)
 }
@@ -177,6 +181,7 @@ fn verify_snapshots(folder: &Folder, out: &mut dyn Write) -> Result<bool> {
         let line = engine.map(|it| {
             format!("whole, {} open orders, state {:016x}", it.open_orders_count(), it.state_hash())
         });
+        let line = line.map_err(|error| with_advice(folder, error));
         is_intact &= print_result(&format!("snapshot {sequence}"), line, out)?;
     }
     Ok(is_intact)
@@ -195,6 +200,7 @@ fn verify_views(folder: &Folder, out: &mut dyn Write) -> Result<bool> {
             );
             Ok("whole".to_owned())
         });
+        let line = line.map_err(|error| with_advice(folder, error));
         // A running node may have replaced it.
         if views.path(sequence).exists() {
             is_intact &= print_result(&format!("views {sequence}"), line, out)?;
@@ -204,8 +210,16 @@ fn verify_views(folder: &Folder, out: &mut dyn Write) -> Result<bool> {
 }
 
 fn verify_archive(folder: &Folder, out: &mut dyn Write) -> Result<bool> {
-    let line = || node::verify_archive(folder).map(|files| format!("whole, {files} files"));
-    Ok(!folder.data_dir.archive.is_dir() || print_result("archive", line(), out)?)
+    if !folder.data_dir.archive.is_dir() {
+        return Ok(true);
+    }
+    let line = node::verify_archive(folder).map(|files| format!("whole, {files} files"));
+    print_result("archive", line.map_err(|error| with_advice(folder, error)), out)
+}
+
+/// The store's errors advise a restore, which is unsafe for a node of a cluster.
+fn with_advice(folder: &Folder, error: anyhow::Error) -> anyhow::Error {
+    if folder.node.in_cluster { with_advice_for_cluster(error) } else { error }
 }
 
 /// Reads a snapshot file, and checks that it belongs to the log.

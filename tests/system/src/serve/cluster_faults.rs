@@ -146,10 +146,14 @@ fn a_node_with_a_damaged_log_is_to_be_replaced_and_not_restored() {
     let mut bytes = fs::read(&segment).unwrap();
     bytes[..64].fill(7);
     fs::write(&segment, bytes).unwrap();
+    let verified = super::child::command(&["verify"]).arg(node.data()).output().unwrap();
+    assert!(!verified.status.success());
+    let of_verify = String::from_utf8([verified.stdout, verified.stderr].concat()).unwrap();
     let mut process = node.spawn();
     assert!(!process.wait().success());
-    let said = process.output();
-    assert!(said.contains("replace this node") && !said.contains("backup"), "{said}");
+    for said in [of_verify, process.output()] {
+        assert!(said.contains("replace this node") && !said.contains("backup"), "{said}");
+    }
 }
 
 #[test]
