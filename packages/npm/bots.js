@@ -4,7 +4,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { NOT_ISOLATED, WAY_OUT } from './isolation.js';
+import { NOT_ISOLATED, READ_ONLY, READ_ONLY_ERROR, WAY_OUT } from './isolation.js';
 
 const STOP_MS_MAX = 2000;
 const OUTPUT_LENGTH_SHOWN = 4000;
@@ -15,6 +15,7 @@ export class Bot {
   #isolation;
   #isStopped = false;
   #isLackReported = false;
+  #hasReadOnlyError = false;
   #kill = () => this.#signal('SIGKILL');
   /** The end of what it has printed. */
   output = '';
@@ -34,9 +35,16 @@ export class Bot {
     /** @type {import('node:child_process').ChildProcess} */
     this.process = spawn(program, args, { env: start.env, cwd, detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
     for (const stream of [this.process.stdout, this.process.stderr]) {
-      stream?.setEncoding('utf8').on('data', (it) => (this.output = (this.output + it).slice(-OUTPUT_LENGTH_SHOWN)));
+      stream?.setEncoding('utf8').on('data', (text) => this.#addOutput(text));
     }
     this.#closed = new Promise((resolve) => this.process.once('close', resolve));
+  }
+
+  /** @param {string} text */
+  #addOutput(text) {
+    const output = this.output + text;
+    this.#hasReadOnlyError ||= READ_ONLY_ERROR.test(output);
+    this.output = output.slice(-OUTPUT_LENGTH_SHOWN);
   }
 
   /** Throws if the program cannot be started. */
@@ -52,7 +60,8 @@ export class Bot {
       return `\`${this.command}\` could not be isolated: remove the cause that it printed, or ${WAY_OUT}`;
     }
     const unreachable = this.#isolation.lack() ?? this.#isolation.unreachable();
-    return unreachable && `\`${this.command}\` ${unreachable}`;
+    const problems = [unreachable, this.#hasReadOnlyError && READ_ONLY].filter(Boolean);
+    return problems.map((problem) => `\`${this.command}\` ${problem}`).join('\n') || undefined;
   }
 
   /** Says, only once, that it has lacked a server of this machine. Its test has then proved nothing. */

@@ -1,6 +1,10 @@
 export declare const WAY_OUT = "pass isolate: false, with which the bot can reach real venues";
 /** The exit status of `outcry exec` if it has not started the bot. */
 export declare const NOT_ISOLATED = 125;
+/** The last two are SQLite's, which does not pass on the system's text. */
+export declare const READ_ONLY_ERROR: RegExp;
+/** @type {string} */
+export declare const READ_ONLY: string;
 export type Variables = Record<string, string | undefined>;
 /** @typedef {Record<string, string | undefined>} Variables */
 /** The isolation of one bot. */

@@ -7,6 +7,13 @@ import { delimiter, join, resolve, sep } from 'node:path';
 export const WAY_OUT = 'pass isolate: false, with which the bot can reach real venues';
 /** The exit status of `outcry exec` if it has not started the bot. */
 export const NOT_ISOLATED = 125;
+/** The last two are SQLite's, which does not pass on the system's text. */
+export const READ_ONLY_ERROR = /read-only file system|readonly database|unable to open database file/i;
+/** @type {string} */
+export const READ_ONLY =
+  "could not write a file: outside the current folder, its script's folder, the home and the temporary folder, " +
+  "a tested bot's files are read-only, also behind a link; let it write to BOT_DIR, " +
+  'or pass share: [FOLDER] to startBot(), as with --share, if it may change the real files';
 const HOSTS_SHOWN = 20;
 /** These begin the lines of its record that say that a server is in use outside, or has become the bot's own. */
 const IN_USE = 'in-use ';

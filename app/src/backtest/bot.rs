@@ -1,6 +1,6 @@
 //! The bot's process, with its environment and its clock.
 
-use std::io::{IsTerminal, stderr, stdout};
+use std::io::{self, IsTerminal, stderr, stdout};
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
@@ -15,6 +15,7 @@ use bot_runner::folder_view::FolderView;
 use bot_runner::key::{KeyKind, ed25519_variables};
 use bot_runner::problems::Problem;
 use bot_runner::process::{BotProcess, Destination, Environment};
+use bot_runner::read_only::OutputWatch;
 use exchange::embedded::Handles;
 use platform::faketime;
 use pnl::text::exact;
@@ -38,6 +39,7 @@ pub(super) struct Bot {
     pub(super) skipper: Option<IdleSkipper>,
     has_faketime: bool,
     environment: Environment,
+    output: OutputWatch,
 }
 
 impl Bot {
@@ -83,10 +85,12 @@ impl Bot {
             None
         };
         let command = options.isolation.command(&options.command, &environment, view)?;
-        let process = BotProcess::start(&command, &environment, destination(options))?;
+        let mut output = OutputWatch::in_view(view);
+        let process =
+            BotProcess::start(&command, &environment, destination(options, &mut output)?)?;
         schedule.iter().for_each(|it| _ = it.bot_started.set(Instant::now()));
         let skipper = controller.map(|it| it.start(&process)).transpose()?;
-        Ok(Bot { process, schedule, skipper, has_faketime, environment })
+        Ok(Bot { process, schedule, skipper, has_faketime, environment, output })
     }
 
     /// Ends the bot and all its children. Returns its problems until then.
@@ -107,7 +111,8 @@ impl Bot {
             faketime::remove_shared_memory(id);
         }
         let blocked = self.environment.bot_folder().map(blocked::of_ended_bot);
-        [blocked.unwrap_or_default(), of_requests].concat()
+        let read_only = Vec::from_iter(self.output.finish());
+        [read_only, blocked.unwrap_or_default(), of_requests].concat()
     }
 }
 
@@ -157,10 +162,11 @@ fn environment(exchange: &Handles, key: KeyKind, folder: &Path) -> Result<Enviro
     Ok(environment)
 }
 
-fn destination(options: &Backtest) -> Destination {
+fn destination(options: &Backtest, watch: &mut OutputWatch) -> io::Result<Destination> {
     let has_stdout = options.json.as_deref() != Some(Path::new("-"));
     if stderr().is_terminal() && (stdout().is_terminal() || !has_stdout) {
-        return Destination::Pipe(Box::new(forward_output));
+        let errors = watch.errors.clone();
+        return Ok(Destination::Pipe(Box::new(move |pipe| forward_output(errors.scan(pipe)))));
     }
-    if has_stdout { Destination::Inherited } else { Destination::StandardError }
+    if has_stdout { watch.destination(stdout()) } else { watch.destination(stderr()) }
 }

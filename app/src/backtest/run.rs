@@ -87,7 +87,12 @@ impl Run<'_> {
         // The market does not move on while the bot shuts down.
         watch.warnings.extend(bot.skipper.iter().flat_map(|it| it.stop_market()));
         let paused = clock::request(&exchange.player, "pause");
-        let bot_problems = bot.end(exchange, self.is_stopped(), stop);
+        let mut bot_problems = bot.end(exchange, self.is_stopped(), stop);
+        // For a failed run it is a likely cause, and not only a warning. A comparison shows no warnings of such a run.
+        let has_failed = matches!(ending, Ok(Ending::Finish(Some(_))));
+        let causes =
+            bot_problems.extract_if(.., |problem| has_failed && problem.is_read_only_error());
+        let causes = Vec::from_iter(causes.map(|problem| Problem::ReadOnly(problem.to_string())));
         let lines = problems::lines(&bot_problems);
         watch.warnings.extend(lines.iter().map(|line| problem_warning(line)));
         let problem = match ending? {
@@ -108,6 +113,7 @@ impl Run<'_> {
             files.check(true, || self.has_ordered())?;
         }
         let mut outcome = self.outcome(watch, results, problem, settings)?;
+        outcome.problems.extend(causes);
         if let Some(lack) = blocked::lack(&bot_problems) {
             // It may be the cause of any other problem but an interruption.
             let place = usize::from(outcome.problems.first() == Some(&Problem::Interrupted));

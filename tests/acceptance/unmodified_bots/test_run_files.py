@@ -4,6 +4,7 @@ import json
 from pathlib import Path
 
 import pytest
+from support.paths import ROOT
 
 BOT = "python3 stateful_bot.py"
 SINGLE = "outcry backtest generated --to 2025-01-01T00:10"
@@ -24,6 +25,26 @@ threading.Thread(target=serve, args=[socket.create_server(sys.argv[1], family=so
 sys.exit(subprocess.call(sys.argv[2:]))
 """
 CLIENT = "import socket, sys; client = socket.socket(socket.AF_UNIX); client.connect(sys.argv[1]); client.recv(1)"
+# These two start the command in their arguments as a test's bot, and print what a failed test would.
+START_BOT_IN_PYTHON = f"""
+import sys
+sys.path.insert(0, "{ROOT}/packages/python/src")
+from outcry.testing import Server
+with Server() as server, server.exchange() as exchange:
+    exchange.start_bot(sys.argv[1:]).wait()
+    print(exchange.report())
+"""
+START_BOT_IN_NODE = f"""
+import {{ once }} from 'node:events';
+import {{ Server }} from '{ROOT}/packages/npm/testing.js';
+const server = await Server.start();
+const exchange = await server.exchange();
+await once(await exchange.startBot(process.argv.slice(2)), 'close');
+console.log(await exchange.report());
+await exchange.close();
+await server.stop();
+"""
+READ_ONLY_RULE = "a tested bot's files are read-only"
 
 
 def as_root(script):
@@ -106,7 +127,52 @@ def test_other_files_are_read_only_unless_they_are_shared(shell):
     mount = "mount -t tmpfs none /mnt; mkdir /mnt/data; ln -s /mnt/data data"
     bot = f"sh -c 'touch data/new /dev/null; exec {BOT}'"
     runs = f"{SINGLE} -- {bot}; test ! -e data/new; {SINGLE} --share data -- {bot}; test -e data/new"
-    assert shell.run(as_root(f"{mount}; {runs}")).count("Read-only file system") == 1
+    assert shell.run(as_root(f"{mount}; {runs}")).count(READ_ONLY_RULE) == 1
+
+
+@pytest.mark.parametrize(
+    ("command", "status"),
+    [
+        (f"{SINGLE} --", 1),
+        (f"{COMPARISON} --", 1),
+        (f"{CERTIFY} --", 2),
+        ("outcry drill bot --runs 1 --", 1),
+        ("python3 start_bot.py", 0),
+        ("node start_bot.mjs", 0),
+    ],
+    ids=["backtest", "comparison", "certify", "drill", "start_bot", "startBot"],
+)
+def test_a_bot_that_fails_at_a_read_only_file_is_told_the_rule_and_the_flag(shell, command, status):
+    (shell.folder / "start_bot.py").write_text(START_BOT_IN_PYTHON)
+    (shell.folder / "start_bot.mjs").write_text(START_BOT_IN_NODE)
+    # The error is far from the end of the output.
+    (shell.folder / "bot.sh").write_text("touch /mnt/state.json; seq 2000; exit 1")
+    script = f"mount -t tmpfs none /mnt; OUTCRY_BINARY=$PWD/outcry {command} sh bot.sh"
+    printed = shell.run(as_root(script), status)
+    assert READ_ONLY_RULE in printed
+    assert "--share" in printed
+
+
+@pytest.mark.parametrize("command", [SINGLE, f"{SINGLE} --seeds 2"], ids=["backtest", "comparison"])
+@pytest.mark.parametrize("output", ["", "> output 2>&1; cat output"], ids=["pipe", "file"])
+def test_a_bot_that_goes_on_without_its_database_file_is_told_the_rule(shell, command, output):
+    (shell.folder / "state.json").touch()
+    (shell.folder / "save.py").write_text("import sqlite3; sqlite3.connect('/mnt/orders.db')")
+    script = f"mount -t tmpfs none /mnt; {command} -- sh -c 'python3 save.py; exec {BOT}' {output}"
+    assert READ_ONLY_RULE in shell.run(as_root(script))
+
+
+def test_without_layers_a_read_only_error_is_not_blamed_on_the_rule(shell):
+    script = f"mount -t tmpfs -o ro none /mnt; {COMPARISON} --no-isolate -- touch /mnt/state.json"
+    assert READ_ONLY_RULE not in shell.run(as_root(script), status=1)
+
+
+def test_the_bots_two_streams_stay_apart(shell):
+    bot = f"sh -c 'echo first stream; echo second stream >&2; exec {BOT}'"
+    printed = shell.run(f"{SINGLE} -- {bot} 2> errors")
+    assert "first stream" in printed
+    assert "second stream" not in printed
+    assert "second stream" in (shell.folder / "errors").read_text()
 
 
 def test_a_shared_path_must_exist(shell):
@@ -148,6 +214,32 @@ def test_without_isolation_each_run_starts_in_a_copy(shell, command):
     assert "mine\nstart\n" in kept_files(shell).values()
     assert (shell.folder / "bot.log").read_text() == "mine\n"
     assert not (shell.folder / "state.json").exists()
+
+
+@pytest.mark.parametrize(
+    "folder",
+    ["home/.cache", "home/.local/state", "home/Library/Application Support", "home/Documents", "disk", "named"],
+)
+def test_without_isolation_the_usual_places_of_state_are_private(shell, folder):
+    state = shell.folder / folder / "mybot/state"
+    state.parent.mkdir(parents=True)
+    state.write_text("mine\n")
+    # These use up the limit of the home itself.
+    (shell.folder / "home").mkdir(exist_ok=True)
+    for number in range(2_000):
+        (shell.folder / f"home/{number}").touch()
+    (shell.folder / "home/.config").symlink_to(shell.folder / "disk")
+    seen = {"disk": "$HOME/.config", "named": "$XDG_CACHE_HOME"}.get(folder, folder.replace("home", "$HOME"))
+    (shell.folder / "current").mkdir()
+    (shell.folder / "current/bot.sh").write_text(f"""
+        test "$(cat "{seen}/mybot/state")" = mine
+        echo bot >> "{seen}/mybot/state"
+        mkdir "{seen}/new"
+        exec python3 ../stateful_bot.py""")
+    variables = "HOME=$PWD/home XDG_CACHE_HOME=$PWD/named"
+    shell.run(f"export {variables}; cd current; {COMPARISON} --no-isolate -- sh -e bot.sh")
+    assert state.read_text() == "mine\n"
+    assert not (shell.folder / folder / "new").exists()
 
 
 @pytest.mark.parametrize(("command", "status"), [(COMPARISON, 1), (CERTIFY, 2)], ids=["comparison", "certify"])

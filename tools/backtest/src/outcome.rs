@@ -52,6 +52,9 @@ pub enum Problem {
     /// With its exit status.
     #[error("The bot failed ({0}): see its output.")]
     BotFailed(String),
+    /// It follows another problem, which it may have caused. The text has the bot's error, and the next step.
+    #[error("The bot {0}.")]
+    ReadOnly(String),
     #[error("The bot exited before the end of the recording.")]
     BotExited,
     #[error("The bot sent no request within {}: see its output, or raise --patience. {REACHING}", span_text(*.0))]
@@ -90,7 +93,7 @@ impl Problem {
             Problem::Interrupted => "interrupted",
             Problem::Blocked(_) => "bot-blocked",
             Problem::ChangedFiles(_) => "shared-files",
-            Problem::BotFailed(_) => "bot-failed",
+            Problem::BotFailed(_) | Problem::ReadOnly(_) => "bot-failed",
             Problem::BotExited => "bot-exited",
             Problem::NoRequest(_) | Problem::ClockNotMoved(_) | Problem::NeverConnected => {
                 "bot-stalled"

@@ -1,6 +1,6 @@
 //! The progress bar of a backtest, and the lines that are printed above it.
 
-use std::io::{BufRead, BufReader, PipeReader, Read};
+use std::io::{BufRead, BufReader, Read};
 use std::time::{Duration, Instant};
 
 use cli_support::progress::bar;
@@ -53,7 +53,7 @@ fn line(now: Stamp, (from, to): (Stamp, Option<Stamp>), elapsed: Duration) -> St
 }
 
 /// Prints the bot's lines above the bar, until the pipe closes.
-pub fn forward_output(pipe: PipeReader) {
+pub fn forward_output(pipe: impl Read) {
     let (mut reader, mut line) = (BufReader::new(pipe), Vec::new());
     while let Ok(1..) = reader.by_ref().take(LINE_BYTES_MAX).read_until(b'\n', &mut line) {
         line.extend((!line.ends_with(b"\n")).then_some(b'\n'));

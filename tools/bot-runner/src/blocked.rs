@@ -57,9 +57,13 @@ pub fn read(record: &Path) -> Vec<Problem> {
     problems
 }
 
-/// Adds the hosts of another run. One that is known keeps its count.
+/// Adds the problems of another run. One that is known keeps its count.
 pub fn add_new(known: &mut Vec<Problem>, of_run: Vec<Problem>) {
     for problem in of_run {
+        // The text of the same error may differ in each run, if it has a time.
+        if problem.is_read_only_error() && known.iter().any(Problem::is_read_only_error) {
+            continue;
+        }
         let is_server = problem.kind == SERVER_KIND;
         match known.iter().position(|other| other.text == problem.text) {
             Some(index) if is_server && known[index].kind != SERVER_KIND => known[index] = problem,

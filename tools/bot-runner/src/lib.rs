@@ -11,6 +11,7 @@ pub mod key;
 mod notice;
 pub mod problems;
 pub mod process;
+pub mod read_only;
 pub mod run_container;
 pub mod run_files;
 pub mod start_advice;

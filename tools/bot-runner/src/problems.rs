@@ -13,6 +13,12 @@ const LISTED_MAX: usize = 12;
 const HOST_KIND: &str = "host";
 /// A blocked port or socket on which a server of this machine listens.
 pub(crate) const SERVER_KIND: &str = "server";
+/// A file that a tested bot could not write.
+const READ_ONLY_KIND: &str = "read-only";
+const READ_ONLY_ADVICE: &str = "outside the current folder, its script's folder, the home and the temporary folder, \
+    a tested bot's files are read-only, also behind a link; let it write to $BOT_DIR, or add --share FOLDER if it may \
+    change the real files";
+const QUOTE_LENGTH_MAX: usize = 300;
 const BLOCKED: &str = "blocked ";
 const OTHER_STREAMS: &str = ", nor can others like it";
 /// It leaves room for the signed text of an order list.
@@ -49,6 +55,21 @@ impl Problem {
     pub fn of_blocked_server(host: &str, count: u64) -> Problem {
         let advice = format!("it is in use on this machine; {}", server_advice(host));
         Problem { kind: SERVER_KIND.to_owned(), advice, ..Problem::of_blocked_host(host, count) }
+    }
+
+    /// `line` is the bot's own message.
+    pub(crate) fn of_read_only_error(line: &str, count: u64) -> Problem {
+        let text = format!("could not write a file: `{}`", one_line(line, QUOTE_LENGTH_MAX));
+        Problem {
+            kind: READ_ONLY_KIND.to_owned(),
+            text,
+            count,
+            advice: READ_ONLY_ADVICE.to_owned(),
+        }
+    }
+
+    pub fn is_read_only_error(&self) -> bool {
+        self.kind == READ_ONLY_KIND
     }
 
     pub fn blocked_host(&self) -> Option<&str> {

@@ -1,6 +1,7 @@
 //! A user's bot as a group of processes that never outlives this program.
 
 use std::ffi::OsString;
+use std::fs::File;
 use std::io::PipeReader;
 use std::os::unix::process::CommandExt;
 use std::path::Path;
@@ -66,9 +67,10 @@ impl Environment {
 
 /// Where a bot's standard output and standard error go.
 pub enum Destination {
-    /// To those of this program.
-    Inherited,
-    StandardError,
+    Files {
+        output: File,
+        errors: File,
+    },
     /// Into a pipe, which the function reads on a thread of its own.
     Pipe(Box<dyn FnOnce(PipeReader) + Send>),
 }
@@ -95,8 +97,7 @@ impl BotProcess {
         command.env("PYTHONUNBUFFERED", "1");
         let mut reader = None;
         match destination {
-            Destination::Inherited => {}
-            Destination::StandardError => _ = command.stdout(std::io::stderr()),
+            Destination::Files { output, errors } => _ = command.stdout(output).stderr(errors),
             Destination::Pipe(read) => {
                 let (pipe, writer) = std::io::pipe()?;
                 command.stdout(writer.try_clone()?).stderr(writer);

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 use bot_runner::process::{BotProcess, Destination, Environment};
+use bot_runner::read_only::ReadOnlyErrors;
 
 use crate::clock::{self, Clock, Millis};
 use crate::simulation::Stops;
@@ -52,10 +53,13 @@ pub(crate) fn start(
     words: &[OsString],
     environment: &Environment,
     output: &Output,
+    read_only: &ReadOnlyErrors,
 ) -> Result<BotProcess> {
     let clock = Clock::of_this_thread();
     let output = output.clone();
-    let destination = Destination::Pipe(Box::new(move |pipe| output.collect(pipe, &clock)));
+    let read_only = read_only.clone();
+    let collect = move |pipe| output.collect(read_only.scan(pipe), &clock);
+    let destination = Destination::Pipe(Box::new(collect));
     let process = BotProcess::start(words, environment, destination)?;
     clock::with_simulation(|simulation| simulation.control.add_bot(&process)).transpose()?;
     Ok(process)

@@ -5,10 +5,10 @@
 
 use std::collections::VecDeque;
 use std::fs::{self, File, Metadata, Permissions};
-use std::io;
 use std::os::unix::fs::{MetadataExt, PermissionsExt, lchown, symlink};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
+use std::{env, io};
 
 use platform::namespaces::{self, MountTree};
 use rustix::fs::{Access, access};
@@ -18,7 +18,7 @@ use super::folders::{CopyLimits, PrivateFolder, is_of_system};
 use super::storage::Storage;
 use crate::changed_files::is_ignored;
 
-/// Folders of the home that are never copied. They have keys, or macOS asks the user before a program lists them.
+/// Folders that are not copied as a part of the home. They have keys, or macOS asks the user before a program lists them.
 const PERSONAL_FOLDERS: [&str; 10] = [
     ".aws",
     ".gnupg",
@@ -125,13 +125,25 @@ impl<'a> Builder<'a> {
                 continue;
             }
             self.remove_link_to_original(&path)?;
-            if fs::symlink_metadata(self.storage.of(&path)).is_err()
-                && (self.is_shared(&path) || !copy_if_small(self.storage, &path, &file, limits))
-            {
+            if fs::symlink_metadata(self.storage.of(&path)).is_ok() {
+                continue;
+            }
+            if let Some(copy) = self.copy_behind_link(&path, &file) {
+                symlink(copy, self.storage.of(&path))?;
+            } else if self.is_shared(&path) || !copy_if_small(self.storage, &path, &file, limits) {
                 self.show_original(&path, false);
             }
         }
         Ok(inner_folders)
+    }
+
+    /// Without layers, a link to a private folder must lead to its copy. `~/.cache` is often a link to another disk.
+    fn copy_behind_link(&self, path: &Path, file: &Metadata) -> Option<PathBuf> {
+        if self.mount_points.is_some() || !file.is_symlink() {
+            return None;
+        }
+        let target = fs::canonicalize(path).ok()?;
+        self.private.contains(&target).then(|| self.storage.of(&target))
     }
 
     /// One that has disappeared, or that this user cannot reach, is left out.
@@ -207,9 +219,21 @@ pub(super) fn copy_files_of_others(storage: &Storage, top: &PrivateFolder) -> io
 
 /// Whether a folder may have a bot's state.
 fn is_examined(folder: &Path) -> bool {
-    let is_personal = folder.parent() == std::env::home_dir().as_deref()
-        && PERSONAL_FOLDERS.iter().any(|name| folder.ends_with(name));
-    !is_personal && !is_ignored(folder) && !folder.join("pyvenv.cfg").exists()
+    !is_personal(folder) && !is_ignored(folder) && !folder.join("pyvenv.cfg").exists()
+}
+
+fn is_personal(folder: &Path) -> bool {
+    let Some(home) = env::home_dir().and_then(|home| fs::canonicalize(home).ok()) else {
+        return false;
+    };
+    let library = home.join("Library");
+    let name = folder.file_name().unwrap_or_default().to_string_lossy();
+    if folder.parent() == Some(&home) {
+        return PERSONAL_FOLDERS.contains(&&*name);
+    }
+    // The folders of mail, contacts and Apple's other programs are guarded by macOS too.
+    let is_of_apple = name.starts_with("com.apple.") || name == "AddressBook";
+    folder.parent() == Some(&library) || folder.starts_with(&library) && is_of_apple
 }
 
 /// The smallest come first, so that the limit of bytes leaves out few files.

@@ -11,12 +11,11 @@ use clap::Args;
 use platform::namespaces::{self, DEVICE_FOLDERS, MountTree};
 
 use super::builder::{Builder, copy_files_of_others, make_mount_point};
-use super::folders::{self, PrivateFolder};
+use super::folders::{self, PrivateFolder, STATE_VARIABLES};
 use super::storage::Storage;
 
 /// Without layers, these variables name the copies of their folders.
-const FOLDER_VARIABLES: [&str; 5] =
-    ["PWD", "HOME", "XDG_CONFIG_HOME", "XDG_DATA_HOME", "XDG_STATE_HOME"];
+const FOLDER_VARIABLES: [&str; 2] = ["PWD", "HOME"];
 /// This folder is shared. Python then ignores the bytecode beside its packages, and each run would compile them again.
 const BYTECODE_VARIABLE: &str = "PYTHONPYCACHEPREFIX";
 
@@ -97,6 +96,10 @@ impl ViewFlags {
 }
 
 impl EnteredView {
+    pub fn has_layers(&self) -> bool {
+        self.has_layers
+    }
+
     /// Puts the layers in the place of their folders, and makes the rest read-only. Call it in a mount namespace of this
     /// command's own. The paths in `also_shared` stay the real ones, and `cover` takes the place of the view's storage.
     /// Returns the path at which the command finds `cover`.
@@ -136,7 +139,7 @@ impl EnteredView {
             self.copy_of(path).filter(|_| is_moved).map_or_else(|| word.clone(), OsString::from)
         };
         let mut command = plain_command(&Vec::from_iter(words.iter().map(in_copy)))?;
-        for name in FOLDER_VARIABLES {
+        for name in FOLDER_VARIABLES.into_iter().chain(STATE_VARIABLES) {
             if let Some(copy) = env::var_os(name).and_then(|path| self.copy_of(path.as_ref())) {
                 command.env(name, copy);
             }

@@ -21,6 +21,26 @@ const OF_BOT: CopyLimits = CopyLimits { entries: 10_000, bytes: 256 << 20, file_
 /// Most files of the home and the temporary folder belong to other programs.
 const OF_USER: CopyLimits = CopyLimits { entries: 2_000, bytes: 32 << 20, file_bytes: 1 << 20 };
 
+/// The usual places of programs' state in the home. Without layers each has limits of its own, because those of the home
+/// are often used up before a copy gets that deep.
+const STATE_FOLDERS: [&str; 9] = [
+    ".cache",
+    ".config",
+    ".local/share",
+    ".local/state",
+    "Library",
+    "Library/Application Support",
+    "Library/Caches",
+    "Library/Logs",
+    "Library/Preferences",
+];
+/// They may name other places for the first four.
+pub(super) const STATE_VARIABLES: [&str; 4] =
+    ["XDG_CACHE_HOME", "XDG_CONFIG_HOME", "XDG_DATA_HOME", "XDG_STATE_HOME"];
+/// These are treated in the same way, except on macOS. It asks the user before a program lists them, and reading a file
+/// may download it from iCloud.
+const DOCUMENT_FOLDERS: [&str; 3] = ["Desktop", "Documents", "Downloads"];
+
 #[derive(Debug, Clone)]
 pub(super) struct PrivateFolder {
     /// It has no links.
@@ -42,6 +62,9 @@ pub(super) fn of_command(
         // A user without a home may have `/` as one.
         of_user.extend(env::home_dir().filter(|home| home != Path::new("/")));
         of_user.push(env::temp_dir());
+        if !has_layers {
+            of_user.extend(state_folders());
+        }
     }
     // Programs use it in spite of TMPDIR. Only a mount can take its place.
     if has_layers {
@@ -55,6 +78,18 @@ pub(super) fn of_command(
     }
     folders.sort_by(|one, other| one.path.cmp(&other.path));
     folders.dedup_by(|later, earlier| later.path == earlier.path);
+    folders
+}
+
+fn state_folders() -> Vec<PathBuf> {
+    let named = STATE_VARIABLES.iter().filter_map(env::var_os).map(PathBuf::from);
+    let mut folders = Vec::from_iter(named.filter(|path| path.is_absolute()));
+    if let Some(home) = env::home_dir() {
+        folders.extend(STATE_FOLDERS.map(|name| home.join(name)));
+        if env::consts::OS != "macos" {
+            folders.extend(DOCUMENT_FOLDERS.map(|name| home.join(name)));
+        }
+    }
     folders
 }
 

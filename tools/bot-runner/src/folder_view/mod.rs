@@ -66,6 +66,10 @@ impl FolderView {
         flags
     }
 
+    pub(crate) fn has_layers(&self) -> bool {
+        self.namespaces.is_some()
+    }
+
     /// The files that the run has written so far, by the paths that the bot has used.
     pub(crate) fn written(&self) -> Vec<PathBuf> {
         self.storage.written(&self.working_folder)

@@ -11,7 +11,7 @@ use anyhow::{Context, Result};
 use platform::linux::mount_over;
 use tls::trust_files::{self, CA, JAVA_CA};
 
-use super::hosts::{DNS_ADDRESS, Hosts};
+use super::hosts::{self, DNS_ADDRESS, Hosts};
 use super::target::Target;
 
 /// The distributions' files of trusted CAs. libcurl and GnuTLS read only those.
@@ -58,7 +58,7 @@ pub(super) fn mount(
         mount_over(&source, target)
             .with_context(|| format!("cannot replace the file {} for the bot", target.display()))
     };
-    replace(Path::new("/etc/hosts"), folder.join("hosts"))?;
+    replace(Path::new(hosts::FILE), folder.join("hosts"))?;
     let trust_folder = trust_folder(folder);
     let of_names = [
         (NAME_SERVICES, folder.join("nsswitch.conf")),

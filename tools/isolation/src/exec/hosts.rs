@@ -1,11 +1,14 @@
 //! The host names that lead to the exchange, and a DNS server for them that reports the other names that a bot looks up.
 
-use std::net::{Ipv4Addr, SocketAddrV4};
+use std::collections::BTreeSet;
+use std::net::{IpAddr, Ipv4Addr, SocketAddrV4};
 use std::sync::Arc;
 
 use tokio::net::UdpSocket;
 
 use super::record::Record;
+
+pub(super) const FILE: &str = "/etc/hosts";
 
 /// Binance's domains with their hosts. Clients also ask those of other products for their markets.
 const HOSTS: [(&str, &str); 7] = [
@@ -40,11 +43,16 @@ const ONE_RECORD: [u8; 10] = [0x81, 0x80, 0, 1, 0, 1, 0, 0, 0, 0];
 /// A record up to its address: the name of the question, type A, class IN, valid for an hour, 4 bytes.
 const ADDRESS_RECORD: [u8; 12] = [0xc0, 0x0c, 0, 1, 0, 1, 0, 0, 0x0e, 0x10, 0, 4];
 
-/// The names that lead to the exchange, with their addresses.
-pub(super) struct Hosts(Vec<(String, Ipv4Addr)>);
+pub(super) struct Hosts {
+    /// The names that lead to the exchange, with their addresses.
+    of_exchange: Vec<(String, Ipv4Addr)>,
+    /// The user's own names for loopback addresses. Without them, a local server would look like another machine.
+    aliases: Vec<(String, IpAddr)>,
+}
 
 impl Hosts {
-    pub(super) fn with(extra_names: &[String]) -> Hosts {
+    /// `real_file` is the text of the machine's `/etc/hosts`.
+    pub(super) fn with(extra_names: &[String], real_file: &str) -> Hosts {
         let mut all = Vec::new();
         for (domains, address) in [(&HOSTS[..], Ipv4Addr::LOCALHOST), (&FIX_HOSTS[..], FIX_ADDRESS)]
         {
@@ -53,18 +61,27 @@ impl Hosts {
             }
         }
         all.extend(extra_names.iter().map(|name| (name.clone(), Ipv4Addr::LOCALHOST)));
-        Hosts(all)
+        let mut hosts = Hosts { of_exchange: all, aliases: Vec::new() };
+        let mut aliases = loopback_names(real_file);
+        aliases.retain(|(name, _)| hosts.address_of(name).is_none() && !is_of_venue(name));
+        hosts.aliases = aliases;
+        hosts
+    }
+
+    pub(super) fn alias_addresses(&self) -> BTreeSet<IpAddr> {
+        self.aliases.iter().map(|(_, address)| *address).collect()
     }
 
     pub(super) fn names(&self) -> Vec<String> {
-        self.0.iter().map(|(name, _)| name.clone()).collect()
+        self.of_exchange.iter().map(|(name, _)| name.clone()).collect()
     }
 
     /// Returns the text of `/etc/hosts`.
     pub(super) fn file(&self) -> String {
         let machine = rustix::system::uname();
         let mut text = format!("127.0.0.1 localhost {}\n", machine.nodename().to_string_lossy());
-        text.extend(self.0.iter().map(|(name, address)| format!("{address} {name}\n")));
+        text.extend(self.of_exchange.iter().map(|(name, address)| format!("{address} {name}\n")));
+        text.extend(self.aliases.iter().map(|(name, address)| format!("{address} {name}\n")));
         text
     }
 
@@ -88,9 +105,31 @@ impl Hosts {
         let machine = rustix::system::uname();
         let is_own =
             name == "localhost" || name.eq_ignore_ascii_case(&machine.nodename().to_string_lossy());
-        let known = self.0.iter().find(|(known, _)| known == name).map(|(_, address)| *address);
+        let known =
+            self.of_exchange.iter().find(|(known, _)| known == name).map(|(_, address)| *address);
         known.or(is_own.then_some(Ipv4Addr::LOCALHOST))
     }
+}
+
+/// The names that a hosts file gives to loopback addresses, in lower case.
+fn loopback_names(file: &str) -> Vec<(String, IpAddr)> {
+    let mut names = Vec::new();
+    for line in file.lines() {
+        let without_comment = line.split('#').next().unwrap_or_default();
+        let mut words = without_comment.split_whitespace();
+        let address = words.next().and_then(|word| word.parse::<IpAddr>().ok());
+        if let Some(address) = address.filter(IpAddr::is_loopback) {
+            let plain = |name: &str| name.trim_end_matches('.').to_ascii_lowercase();
+            names.extend(words.map(|name| (plain(name), address)));
+        }
+    }
+    names
+}
+
+/// Such a name leads to the exchange, or is reported with the flag that makes it do so.
+fn is_of_venue(name: &str) -> bool {
+    let is_in_domain = |domain: &str| name == domain || name.ends_with(&format!(".{domain}"));
+    HOSTS.iter().any(|(domain, _)| is_in_domain(domain))
 }
 
 /// Resolvers also ask for the names of addresses, and for a name in the search domain.
@@ -134,8 +173,6 @@ impl Question<'_> {
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeSet;
-
     use super::*;
 
     const QUERY: &[u8] =
@@ -155,7 +192,7 @@ mod tests {
     fn the_compose_file_has_all_names_but_those_of_fix() {
         let file = include_str!("../../../../packages/deploy/compose-bot.yml");
         let words = BTreeSet::from_iter(file.split([' ', ',']));
-        for (name, address) in Hosts::with(&[]).0 {
+        for (name, address) in Hosts::with(&[], "").of_exchange {
             assert_eq!(words.contains(name.as_str()), address != FIX_ADDRESS, "{name}");
         }
     }

@@ -7,6 +7,7 @@
 
 mod container;
 mod daemons;
+mod database_folders;
 mod files;
 mod hosts;
 mod publish;
@@ -30,7 +31,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow};
-use bot_runner::folder_view::{ViewFlags, plain_command};
+use bot_runner::folder_view::{EnteredView, ViewFlags, plain_command};
 use bot_runner::isolation::{BotAccess, IN_CONTAINER, LocalServer, reject_launcher};
 use bot_runner::key::KeyKind;
 use bot_runner::{blocked, notice, problems};
@@ -57,6 +58,8 @@ const NOT_FOUND: u8 = 127;
 const FOLDER_PREFIX: &str = "outcry-exec-";
 /// In that folder, this one has the sockets that take the place of the hidden ones.
 const SOCKETS_FOLDER: &str = "sockets";
+/// This one has what the bot sees in place of the folders of databases.
+const COVERS_FOLDER: &str = "covers";
 /// A process that outlives the command by this long gets a notice.
 const BACKGROUND_GRACE: Duration = Duration::from_secs(1);
 /// No proxy is reachable.
@@ -173,10 +176,12 @@ fn isolate(bot: &Bot<'_>, open_target: impl FnOnce(&Path) -> Result<Target>) -> 
     let line = BufReader::new(&channel).lines().next().context("the relay has failed")??;
     let (folder, variables, addresses) =
         serde_json::from_str::<Result<Setup, String>>(&line)?.map_err(|it| anyhow!(it))?;
+    let mut replacements = folder.join(SOCKETS_FOLDER);
     if let Some(view) = &view {
         let mut shared = sockets.of_system.clone();
         shared.push(std::fs::canonicalize(&folder)?);
-        sockets.hide(&view.mount(&shared, &folder.join(SOCKETS_FOLDER))?)?;
+        replacements = view.mount(&shared, &replacements)?;
+        sockets.hide(&replacements)?;
     }
     let program = bot.command.first().context("no command")?;
     let mut bundles =
@@ -203,6 +208,9 @@ fn isolate(bot: &Bot<'_>, open_target: impl FnOnce(&Path) -> Result<Target>) -> 
     } else {
         files::mount(&folder, &bundles, &mut command)?;
         daemons::hide(&daemon_sockets, &folder, &mut command)?;
+        if view.as_ref().is_some_and(EnteredView::has_layers) {
+            sockets.cover_databases(&replacements, &folder.join(COVERS_FOLDER))?;
+        }
     }
     detach::send_descriptor(&channel, dns_socket)?;
     if !is_in_container {
@@ -244,9 +252,10 @@ fn stay_outside(
     let folder = platform::temporary::folder(&format!("{FOLDER_PREFIX}{}-", std::process::id()));
     let folder = folder.context("cannot make a temporary folder: set TMPDIR")?;
     let target = open_target(folder.path())?;
-    let hosts = Hosts::with(&bot.access.extra_host);
+    let real_hosts = std::fs::read(hosts::FILE).unwrap_or_default();
+    let hosts = Hosts::with(&bot.access.extra_host, &String::from_utf8_lossy(&real_hosts));
     let identity = files::write(folder.path(), &target, &hosts)?;
-    let mut relay = Relay::new(&target, &bot.access.forward, identity)?;
+    let mut relay = Relay::new(&target, &bot.access.forward, &hosts.alias_addresses(), identity)?;
     let members = if is_in_container {
         relay.keep_only_binance_ports();
         let ca_file = files::trust_folder(folder.path()).join(trust_files::CA);

@@ -45,7 +45,7 @@ impl Record {
         Ok(Record { file, without, seen: Mutex::default() })
     }
 
-    /// Adds a name that did not resolve.
+    /// Adds a name that did not resolve, or a socket on which no server listens.
     pub(super) fn add(&self, host: &str) {
         self.add_attempt(host, false);
     }

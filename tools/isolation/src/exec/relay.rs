@@ -1,9 +1,9 @@
 //! Carries connections from the ports inside the namespaces to the exchange. It ends TLS itself, so the exchange
 //! needs no certificate for Binance's names.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
-use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::os::fd::OwnedFd;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -50,9 +50,11 @@ pub(super) struct Relay {
 }
 
 impl Relay {
+    /// A forwarded port is also opened on `alias_addresses`, which are further ones of loopback.
     pub(super) fn new(
         target: &Target,
         forwarded: &[u16],
+        alias_addresses: &BTreeSet<IpAddr>,
         identity: tls::Identity,
     ) -> Result<Relay> {
         let mut routes = BTreeMap::<SocketAddr, Route>::new();
@@ -71,6 +73,12 @@ impl Relay {
             );
             let both = [(Ipv4Addr::LOCALHOST, port).into(), (Ipv6Addr::LOCALHOST, port).into()];
             routes.extend(both.map(|it| (it, Route { ends_tls: false, unchanged: both.to_vec() })));
+            for &alias in alias_addresses {
+                let address = SocketAddr::new(alias, port);
+                routes
+                    .entry(address)
+                    .or_insert(Route { ends_tls: false, unchanged: vec![address] });
+            }
         }
         let services = SERVICES.map(|(host, variable)| (host, target.addresses(variable)));
         Ok(Relay { routes, services, acceptor: tls::Acceptor::new(tls::Mode::Both, identity) })

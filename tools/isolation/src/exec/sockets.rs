@@ -17,6 +17,7 @@ use anyhow::{Context, Result, ensure};
 use platform::linux::mount_over;
 use platform::listeners;
 
+use super::database_folders::{DatabaseFolders, Replaced};
 use super::record::Record;
 
 /// The sockets of the system's own services, such as those for names, logs and the display, begin with these.
@@ -68,6 +69,7 @@ const SEARCHED_MAX: usize = 3_000;
 #[derive(Default)]
 pub(super) struct Sockets {
     hidden: Vec<Hidden>,
+    databases: DatabaseFolders,
     /// They stay reachable, although the overlay of a socket is not.
     pub(super) of_system: Vec<PathBuf>,
 }
@@ -81,7 +83,8 @@ struct Hidden {
 impl Sockets {
     /// Call it outside the namespaces. The daemons' sockets are hidden anyway.
     pub(super) fn find(shared: &[PathBuf], of_daemons: &BTreeSet<PathBuf>) -> Result<Sockets> {
-        let mut sockets = Sockets::default();
+        let mut sockets =
+            Sockets { databases: DatabaseFolders::find(shared), ..Sockets::default() };
         for path in in_use() {
             if of_daemons.contains(&path) || shared.iter().any(|shared| path.starts_with(shared)) {
                 continue;
@@ -106,24 +109,47 @@ impl Sockets {
     /// The relay's part: makes the replacements in `folder`.
     pub(super) fn listen(&self, folder: &Path) -> io::Result<Replacements> {
         fs::create_dir(folder)?;
-        if self.hidden.is_empty() {
+        let watched = self.watched();
+        if watched.is_empty() {
             return Ok(Replacements(Vec::new()));
         }
         // The whole path may be too long for a socket.
         let working_folder = File::open(".");
         env::set_current_dir(folder)?;
-        let listen = |hidden: &Hidden| {
-            let name = replacement_name(&hidden.path);
+        let listen = |socket: Watched| {
+            let name = replacement_name(&socket.path);
             let listener = UnixListener::bind(&name)?;
             listener.set_nonblocking(true)?;
             fs::set_permissions(name, Permissions::from_mode(0o777))?;
-            Ok((listener, hidden.path.clone()))
+            Ok((listener, socket))
         };
-        let listeners = self.hidden.iter().map(listen).collect::<io::Result<_>>();
+        let listeners = watched.into_iter().map(listen).collect::<io::Result<_>>();
         if let Ok(working_folder) = working_folder {
             rustix::process::fchdir(working_folder)?;
         }
         listeners.map(Replacements)
+    }
+
+    /// The sockets that get a replacement, each once.
+    fn watched(&self) -> Vec<Watched> {
+        let in_use = BTreeSet::from_iter(self.hidden.iter().map(|hidden| &hidden.path));
+        let mut all = in_use.clone();
+        all.extend(&self.databases.sockets);
+        let watched =
+            |path: &PathBuf| Watched { path: path.clone(), was_in_use: in_use.contains(path) };
+        all.into_iter().map(watched).collect()
+    }
+
+    /// Call it after all other mounts of a view with layers. `folder` has the replacements, and `storage` is a new path.
+    pub(super) fn cover_databases(&self, folder: &Path, storage: &Path) -> Result<()> {
+        let replaced =
+            Vec::from_iter(self.watched().into_iter().map(|Watched { path, .. }| Replaced {
+                replacement: folder.join(replacement_name(&path)),
+                path,
+            }));
+        self.databases.cover(&replaced, storage).context(
+            "the bot was not started, because the folders of databases cannot be hidden from it",
+        )
     }
 
     /// Call it in the command's finished view, which has the replacements in `folder`.
@@ -166,21 +192,39 @@ impl Sockets {
     }
 }
 
-/// Each listener with the path of the socket that it replaces.
-pub(super) struct Replacements(Vec<(UnixListener, PathBuf)>);
+/// A socket that has a replacement.
+#[derive(Clone)]
+struct Watched {
+    path: PathBuf,
+    /// At the start of the command. Otherwise a database may begin to listen there.
+    was_in_use: bool,
+}
+
+impl Watched {
+    fn record_attempt(&self, record: &Record) {
+        if self.was_in_use || has_listener(&self.path) {
+            record.add_socket(&self.path);
+        } else {
+            record.add(&self.path.to_string_lossy());
+        }
+    }
+}
+
+/// Each listener with the socket that it replaces.
+pub(super) struct Replacements(Vec<(UnixListener, Watched)>);
 
 impl Replacements {
     /// Serves them on the current runtime.
     pub(super) fn spawn(self, record: &Arc<Record>) -> io::Result<Serving> {
         let mut serving = Vec::new();
-        for (listener, path) in self.0 {
+        for (listener, socket) in self.0 {
             let listener = Arc::new(tokio::net::UnixListener::from_std(listener)?);
-            serving.push((Arc::clone(&listener), path.clone()));
+            serving.push((Arc::clone(&listener), socket.clone()));
             let record = Arc::clone(record);
             tokio::spawn(async move {
                 // The connection is closed after the record, so the bot cannot fail before it.
                 while let Ok(_connection) = listener.accept().await {
-                    record.add_socket(&path);
+                    socket.record_attempt(&record);
                 }
             });
         }
@@ -188,14 +232,14 @@ impl Replacements {
     }
 }
 
-pub(super) struct Serving(Vec<(Arc<tokio::net::UnixListener>, PathBuf)>);
+pub(super) struct Serving(Vec<(Arc<tokio::net::UnixListener>, Watched)>);
 
 impl Serving {
     /// Records the sockets on which a connection still waits.
     pub(super) fn record_waiting(&self, record: &Record) {
-        for (listener, path) in &self.0 {
+        for (listener, socket) in &self.0 {
             if rustix::net::accept(&**listener).is_ok() {
-                record.add_socket(path);
+                socket.record_attempt(record);
             }
         }
     }
@@ -254,6 +298,11 @@ fn sockets_named(names: &BTreeSet<&OsStr>, top: PathBuf) -> Vec<PathBuf> {
         }
     }
     found
+}
+
+/// Only the names are compared, because a server in a container has its own path for the folder.
+fn has_listener(path: &Path) -> bool {
+    is_socket(path) && listeners::unix().iter().any(|bound| bound.file_name() == path.file_name())
 }
 
 fn is_socket(path: &Path) -> bool {

@@ -11,7 +11,7 @@ import tempfile
 import warnings
 from collections.abc import Mapping, Sequence
 
-from outcry.testing.isolation import NOT_ISOLATED, WAY_OUT, Isolation
+from outcry.testing.isolation import NOT_ISOLATED, READ_ONLY, WAY_OUT, Isolation, has_read_only_error
 
 STOP_SECONDS_MAX = 2.0
 OUTPUT_BYTES_SHOWN = 4000
@@ -31,6 +31,7 @@ class Bot:
         self._isolation = isolation
         self._output = tempfile.TemporaryFile()
         self._final_output = ""
+        self._had_read_only_error = False
         self._is_lack_reported = False
         env = {**os.environ, "PYTHONUNBUFFERED": "1", **env}
         try:
@@ -59,7 +60,15 @@ class Bot:
         if self.process.poll() == NOT_ISOLATED:
             return f"`{self.command}` could not be isolated: remove the cause that it printed, or {WAY_OUT}"
         unreachable = self._isolation.lack() or self._isolation.unreachable()
-        return unreachable and f"`{self.command}` {unreachable}"
+        problems = [unreachable] if unreachable else []
+        if self._has_read_only_error():
+            problems.append(READ_ONLY)
+        return "\n".join(f"`{self.command}` {problem}" for problem in problems) or None
+
+    def _has_read_only_error(self) -> bool:
+        if self._output.closed:
+            return self._had_read_only_error
+        return has_read_only_error(self._output.fileno())
 
     def take_lack(self) -> str | None:
         """Says, only once, that it has lacked a server of this machine. Its test has then proved nothing."""
@@ -68,7 +77,7 @@ class Bot:
         return lack and f"`{self.command}` {lack}"
 
     def stop(self) -> None:
-        """Also warns of blocked hosts, because a test may pass although a part of the bot did not work."""
+        """Also warns of blocked hosts and files, because a test may pass although a part of the bot did not work."""
         if self._output.closed:
             return
         # macOS denies a signal to a group whose processes have all exited.
@@ -86,5 +95,6 @@ class Bot:
     def _close(self) -> None:
         if self._isolation:
             self._isolation.close()
+            self._had_read_only_error = self._has_read_only_error()
         self._final_output = self.output()
         self._output.close()

@@ -5,7 +5,9 @@ from __future__ import annotations
 import contextlib
 import errno
 import fcntl
+import mmap
 import os
+import re
 import shutil
 import tempfile
 import time
@@ -16,6 +18,11 @@ from typing import Union
 AnyPath = Union[str, "os.PathLike[str]"]
 
 WAY_OUT = "pass isolate=False, with which the bot can reach real venues"
+READ_ONLY = (
+    "could not write a file: outside the current folder, its script's folder, the home and the temporary folder, "
+    "a tested bot's files are read-only, also behind a link; let it write to BOT_DIR, "
+    "or pass share=[FOLDER] to start_bot(), as with --share, if it may change the real files"
+)
 NOT_ISOLATED = 125
 """The exit status of `outcry exec` if it has not started the bot."""
 FINISH_SECONDS_MAX = 10.0
@@ -26,6 +33,8 @@ _URL_VARIABLES = ("BASE_HTTP", "BASE_WS")
 # These begin the lines of its record that say that a server is in use outside, or has become the bot's own.
 _IN_USE = "in-use "
 _OWN = "own "
+# The last two are SQLite's, which does not pass on the system's text.
+_READ_ONLY_ERROR = re.compile(b"read-only file system|readonly database|unable to open database file", re.IGNORECASE)
 
 
 class Isolation:
@@ -104,6 +113,14 @@ def access_flags(share: AnyPath | Sequence[AnyPath], without: int | AnyPath | Se
     for server in [without] if isinstance(without, (int, str, os.PathLike)) else without:
         flags.append(f"--without={server if isinstance(server, int) else os.path.abspath(server)}")
     return flags
+
+
+def has_read_only_error(output: int) -> bool:
+    """`output` is the descriptor of a file with all that a bot has printed."""
+    if os.fstat(output).st_size == 0:
+        return False
+    with mmap.mmap(output, 0, access=mmap.ACCESS_READ) as printed:
+        return _READ_ONLY_ERROR.search(printed) is not None
 
 
 def _lack_text(server: str) -> str:

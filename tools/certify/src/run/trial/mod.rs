@@ -18,6 +18,7 @@ use bot_runner::clock_control::Uncontrolled;
 use bot_runner::folder_view::FolderView;
 use bot_runner::problems::{self, Problem};
 use bot_runner::process::BotProcess;
+use bot_runner::read_only::ReadOnlyErrors;
 use bot_runner::run_container::RunContainer;
 use cli_support::text::one_line;
 use tempfile::TempDir;
@@ -58,7 +59,7 @@ const SHARING_ADVICE: &str = "if its copies share a file or a port, use BOT_DIR 
 pub(super) struct Trial<'a> {
     // The bot ends before its exchange does.
     bot: Option<BotProcess>,
-    _blocked_hosts: BlockedHosts<'a>,
+    obstacles: Obstacles<'a>,
     view: Option<FolderView>,
     container: Option<RunContainer>,
     setup: Setup,
@@ -84,15 +85,17 @@ pub(super) struct Trial<'a> {
     warnings: BTreeSet<String>,
 }
 
-/// Adds what the bot could not reach to the problems on drop, because a run has many ways to end.
-struct BlockedHosts<'a> {
+/// Adds what the bot could not reach or write to the problems on drop, because a run has many ways to end.
+struct Obstacles<'a> {
     bot_folder: PathBuf,
+    read_only: ReadOnlyErrors,
     problems: &'a Mutex<Vec<Problem>>,
 }
 
-impl Drop for BlockedHosts<'_> {
+impl Drop for Obstacles<'_> {
     fn drop(&mut self) {
-        let of_run = blocked::of_ended_bot(&self.bot_folder);
+        let mut of_run = blocked::of_ended_bot(&self.bot_folder);
+        of_run.extend(self.read_only.problem());
         blocked::add_new(&mut self.problems.lock().unwrap_or_else(PoisonError::into_inner), of_run);
     }
 }
@@ -117,9 +120,10 @@ impl<'a> Trial<'a> {
         let name = folder.path().file_name().unwrap_or_default().to_string_lossy();
         let view = plan.files.open_view(&name, plan.folder)?;
         let bot_folder = setup.environment.bot_folder().context("no BOT_DIR")?.to_owned();
+        let read_only = ReadOnlyErrors::in_view(view.as_ref());
         let mut trial = Trial {
             bot: None,
-            _blocked_hosts: BlockedHosts { bot_folder, problems: plan.problems },
+            obstacles: Obstacles { bot_folder, read_only, problems: plan.problems },
             view,
             container,
             setup,
@@ -163,7 +167,8 @@ impl<'a> Trial<'a> {
             self.view.as_ref(),
         )?;
         let command = &RunContainer::command(self.container.as_ref(), command);
-        self.bot = Some(bot::start(command, &self.setup.environment, &self.output)?);
+        let read_only = &self.obstacles.read_only;
+        self.bot = Some(bot::start(command, &self.setup.environment, &self.output, read_only)?);
         Ok(())
     }
 
@@ -178,7 +183,8 @@ impl<'a> Trial<'a> {
             self.bot.is_some(),
         )?;
         let words = RunContainer::command(self.container.as_ref(), words);
-        let mut process = bot::start(&words, &self.setup.environment, &output)?;
+        let read_only = &self.obstacles.read_only;
+        let mut process = bot::start(&words, &self.setup.environment, &output, read_only)?;
         process.close_input();
         let end = now() + self.patience;
         let status = loop {
@@ -224,7 +230,7 @@ impl<'a> Trial<'a> {
     fn replace_problems_of_requests(&self) {
         let of_requests = problems::of_exchange(&self.setup.exchange.admin);
         let mut all = self.plan.problems.lock().unwrap_or_else(PoisonError::into_inner);
-        all.retain(|problem| problem.blocked_host().is_some());
+        all.retain(|problem| problem.blocked_host().is_some() || problem.is_read_only_error());
         all.extend(of_requests);
     }
 
