@@ -83,11 +83,14 @@ export class Lane {
 
   async requests() {
     const path = `lanes/${encodeURIComponent(this.#name)}/record`;
+    const beganMs = Date.now();
     while (this.isOpen) {
       const { entries } = await this.#server._laneAdmin('GET', `${path}?after=${this.#lastEntry}`);
       if (entries.length === 0) break;
       for (const entry of entries) this.#read(entry);
       this.#requests = this.#requests.slice(-REQUESTS_KEPT);
+      // The record of a busy bot has no end.
+      if (entries.at(-1).time > beganMs) break;
     }
     return [...this.#requests];
   }

@@ -6,10 +6,14 @@ import { Running, Server } from 'outcry/testing';
 
 const ASKS_EACH_ADDRESS = `
   const names = ['BASE_HTTP', 'BASE_HTTP_1', 'BASE_HTTP_2', 'BASE_HTTP_3'];
-  setInterval(() => names.forEach((name, index) => {
-    const url = process.env[name] + '/api/v3/depth?symbol=BTCUSDT&limit=' + (index + 1);
-    fetch(url).then((response) => response.text()).catch(() => {});
-  }), 100);`;
+  (async () => {
+    for (;;) {
+      for (const [index, name] of names.entries()) {
+        const url = process.env[name] + '/api/v3/depth?symbol=BTCUSDT&limit=' + (index + 1);
+        await fetch(url).then((response) => response.text()).catch(() => {});
+      }
+    }
+  })();`;
 
 let server;
 beforeAll(async () => {

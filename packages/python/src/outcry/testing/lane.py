@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from collections import deque
 from difflib import get_close_matches
 from typing import Any, NamedTuple
@@ -55,6 +56,7 @@ class Lane:
     def requests(self) -> list[dict[str, Any]]:
         """All requests, each with its response once that was sent."""
         path = f"lanes/{escaped(self._name)}/record"
+        began_ms = time.time_ns() // 1_000_000
         while self.is_open:
             entries = self._server._lane_admin("GET", f"{path}?after={self._last_entry}")["entries"]
             if not entries:
@@ -62,6 +64,9 @@ class Lane:
             for entry in entries:
                 self._read(entry)
             self._last_entry = entries[-1]["number"]
+            # The record of a busy bot has no end.
+            if entries[-1]["time"] > began_ms:
+                break
         return list(self._requests)
 
     def requests_of(self, method: str) -> list[dict[str, Any]]:
