@@ -15,18 +15,25 @@ use store::segment::LogKind;
 use node::offline::{Folder, UnconfirmedPolicy};
 use node::venue::VenueState;
 
+/// An order as a response names it. After a loss, another order may get the same id, so the id alone is not enough.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct OrderIdentity {
+    pub(crate) id: u64,
+    pub(crate) client_id: String,
+}
+
 /// What a log says about a bot.
 pub(super) struct BotOrders {
     pub(super) orders: Orders,
-    /// The ids of the acknowledged orders that it lacks.
-    pub(super) missing: BTreeSet<u64>,
+    /// The acknowledged orders that it lacks.
+    pub(super) missing: BTreeSet<OrderIdentity>,
 }
 
 /// Reads the orders of these accounts from the folder of a node that has stopped, or from a copy.
 pub(super) fn read_orders(
     data: &Path,
     accounts: &[&str],
-    acknowledged: BTreeSet<u64>,
+    acknowledged: BTreeSet<OrderIdentity>,
 ) -> Result<BotOrders> {
     // Only committed commands have events, so unconfirmed ones do not matter.
     let folder = Folder::open_with(data, UnconfirmedPolicy::Include)?;
@@ -53,7 +60,7 @@ struct Audit {
     accounts: BTreeSet<AccountId>,
     symbols: BTreeMap<InstrumentId, String>,
     orders: Orders,
-    missing: BTreeSet<u64>,
+    missing: BTreeSet<OrderIdentity>,
     /// The log time of the current command.
     time: Millis,
 }
@@ -93,7 +100,8 @@ impl Audit {
     }
 
     fn accept(&mut self, id: OrderId, request: &OrderRequest) {
-        self.missing.remove(&id.0);
+        let client_id = request.client_order_id.as_str();
+        self.missing.remove(&OrderIdentity { id: id.0, client_id: client_id.to_owned() });
         if !self.accounts.contains(&request.account) {
             return;
         }
@@ -102,7 +110,7 @@ impl Audit {
             id: id.0,
             account: request.account.0.into(),
             symbol: self.symbols.get(&request.instrument).cloned().unwrap_or_default(),
-            client_id: request.client_order_id.as_str().to_owned(),
+            client_id: client_id.to_owned(),
             is_buy: request.side == Side::Buy,
             rests: is_limit && request.time_in_force.may_rest(),
             is_stop: matches!(request.kind, OrderKind::StopLoss | OrderKind::StopLossLimit),
@@ -136,6 +144,18 @@ mod tests {
         OrderAccepted { order: OrderId(order), execution: ExecutionId(order), request }.into()
     }
 
+    fn identity(id: u64, client_id: &str) -> OrderIdentity {
+        OrderIdentity { id, client_id: client_id.to_owned() }
+    }
+
+    #[test]
+    fn a_lost_order_stays_missing_when_another_order_gets_its_id() {
+        let lost = BTreeSet::from([identity(7, "of-the-bot")]);
+        let mut audit = Audit { missing: lost.clone(), ..Audit::default() };
+        audit.observe(&accepted(2, 7, "probe"));
+        assert_eq!(audit.missing, lost);
+    }
+
     fn at(ms: u64) -> Event {
         let stamp_ns = ms * 1_000_000;
         let (origin, stamp) = (Envelope::INTERNAL.origin, Stamp(stamp_ns));
@@ -147,7 +167,7 @@ mod tests {
     fn an_audit_has_the_orders_of_the_bots_accounts_with_their_times() {
         let mut audit = Audit {
             accounts: BTreeSet::from([AccountId(1)]),
-            missing: BTreeSet::from([1, 2, 5]),
+            missing: BTreeSet::from([identity(1, "a"), identity(2, "a"), identity(5, "c")]),
             ..Audit::default()
         };
         let closed = OrderClosed {
@@ -177,6 +197,6 @@ mod tests {
             audit.orders.values().map(|it| (it.id, &*it.client_id, it.accepted, it.closed));
         let expected = [(1, "a", 100, Some(200)), (3, "b", 200, None), (4, "a", 300, None)];
         assert_eq!(orders.collect::<Vec<_>>(), expected, "the other account is not looked at");
-        assert_eq!(audit.missing, BTreeSet::from([5]));
+        assert_eq!(audit.missing, BTreeSet::from([identity(5, "c")]));
     }
 }

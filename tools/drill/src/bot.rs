@@ -9,7 +9,8 @@ use anyhow::{Context, Result, bail, ensure};
 use bot_runner::blocked;
 use bot_runner::folder_view::FolderView;
 use bot_runner::problems::{self, Problem};
-use bot_runner::process::{BotProcess, Destination, Environment};
+use bot_runner::process::{BotProcess, Environment};
+use bot_runner::read_only::OutputWatch;
 use bot_runner::run_files::{RunFiles, kept_text};
 use certify::Status;
 use certify::judge::Trace;
@@ -18,7 +19,7 @@ use cli_support::Signals;
 use cli_support::report_file::ReportFile;
 use load::failover::FailoverOptions;
 
-use crate::audit::read_orders;
+use crate::audit::{OrderIdentity, read_orders};
 use crate::bot_outages::{FaultPeriod, acknowledged_orders, add_lost_orders};
 use crate::bot_site::BotSite;
 use crate::bot_verdict::History;
@@ -97,7 +98,7 @@ struct Drill<'a> {
     start_nodes: StartNodes<'a>,
     signals: &'a Signals,
     files: RunFiles,
-    /// What the bot could not reach in any run.
+    /// What the bot could not reach or write in any run.
     blocked: Vec<Problem>,
 }
 
@@ -128,7 +129,9 @@ impl Drill<'_> {
         let view = self.files.open_view(name, folder.path())?;
         let bot_folder = folder.path().join("bot");
         std::fs::create_dir(&bot_folder)?;
-        let history = run_cluster(self, plan, &bot_folder, view.as_ref());
+        let mut output = OutputWatch::in_view(view.as_ref());
+        let history = run_cluster(self, plan, &bot_folder, view.as_ref(), &mut output);
+        blocked::add_new(&mut self.blocked, Vec::from_iter(output.finish()));
         blocked::add_new(&mut self.blocked, blocked::of_ended_bot(&bot_folder));
         if let Some(lack) = blocked::lack(&self.blocked) {
             bail!("the drill is void. {lack}");
@@ -151,6 +154,7 @@ fn run_cluster(
     plan: Plan<'_>,
     bot_folder: &Path,
     view: Option<&FolderView>,
+    output: &mut OutputWatch,
 ) -> Result<History> {
     let Drill { args, signals, .. } = *drill;
     let mut scratch = Scratch::new()?;
@@ -179,9 +183,10 @@ fn run_cluster(
     let process = BotProcess::start(
         &args.isolation.command(&args.command, &environment, view)?,
         &environment,
-        Destination::Inherited,
+        output.destination(std::io::stdout())?,
     )?;
-    let mut run = Run { process, recorder, signals, history };
+    let targets = RecoveryTargets { rto: args.outage.rto, rpo: None };
+    let mut run = Run { process, recorder, rto: targets.outage_max(), signals, history };
     run.history.patience = args.patience.as_millis() as u64;
     run.history.facts.has_short_sales = args.short_sales;
     run.history.facts.assets.extend(site.symbols.iter().cloned());
@@ -220,7 +225,6 @@ fn run_cluster(
     let folders = complete_folders(&mut *site.cluster)?;
     let evidence = Evidence::read(&folders, &name, earlier_commands)?;
     let lost = read_bot_orders(&mut history, &site, &folders[evidence.longest_log()])?;
-    let targets = RecoveryTargets { rto: args.outage.rto, rpo: None };
     let outcome = measured.compare(evidence, roles, history.conditions.clone(), targets);
     let exchange = exchange_report(&outcome, &mut history.periods, &lost);
     scratch.is_kept = !exchange.has_kept_guarantees();
@@ -309,12 +313,13 @@ fn read_bot_orders(
     history: &mut History,
     site: &BotSite,
     folder: &Path,
-) -> Result<Vec<(Millis, u64)>> {
+) -> Result<Vec<(Millis, OrderIdentity)>> {
     let mut acknowledged = acknowledged_orders(&history.record);
     let accounts = Vec::from_iter(site.accounts.iter().map(|(name, _)| name.as_str()));
-    let logged = read_orders(folder, &accounts, acknowledged.iter().map(|(_, id)| *id).collect())?;
+    let expected = acknowledged.iter().map(|(_, order)| order.clone()).collect();
+    let logged = read_orders(folder, &accounts, expected)?;
     history.orders = logged.orders;
-    acknowledged.retain(|(_, id)| logged.missing.contains(id));
+    acknowledged.retain(|(_, order)| logged.missing.contains(order));
     Ok(acknowledged)
 }
 
@@ -322,7 +327,7 @@ fn read_bot_orders(
 fn exchange_report(
     outcome: &Outcome,
     periods: &mut [FaultPeriod],
-    lost: &[(Millis, u64)],
+    lost: &[(Millis, OrderIdentity)],
 ) -> Report {
     for (period, (run, outages)) in
         periods.iter_mut().zip(outcome.runs.iter().zip(outcome.outages()))
@@ -367,6 +372,7 @@ fn open_proxies(
 struct Run<'a> {
     process: BotProcess,
     recorder: Recorder,
+    rto: Duration,
     signals: &'a Signals,
     history: History,
 }
@@ -412,7 +418,8 @@ impl Run<'_> {
         measurement.hurry();
         let began = now();
         let signal_us = measurement.begin_fault();
-        FaultInjector { cluster, signals: self.signals }.inject(fault, leader, next)?;
+        let mut injector = FaultInjector { cluster, rto: self.rto, signals: self.signals };
+        injector.inject(fault, leader, next)?;
         let healed_at = Instant::now();
         measurement.end_fault(planned, signal_us)?;
         // Even after a slow recovery, the record must be brought up to date.

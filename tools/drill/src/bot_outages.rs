@@ -10,6 +10,7 @@ use cli_support::text::count;
 use html_page::escaped;
 use serde_json::Value;
 
+use crate::audit::OrderIdentity;
 use crate::fault::Fault;
 use crate::recovery::time_text;
 use crate::report::{Grid, Report, json, outage_grid};
@@ -47,8 +48,8 @@ fn order_calls(record: &[Entry]) -> impl Iterator<Item = (Millis, &Entry, &Respo
     })
 }
 
-/// The time and the id of each spot order that was acknowledged to the bot.
-pub(crate) fn acknowledged_orders(record: &[Entry]) -> Vec<(Millis, u64)> {
+/// Each spot order that was acknowledged to the bot, with the time of the response.
+pub(crate) fn acknowledged_orders(record: &[Entry]) -> Vec<(Millis, OrderIdentity)> {
     let mut orders = Vec::new();
     for (_, entry, response) in order_calls(record).filter(|(.., response)| response.is_success()) {
         let body = &response.body;
@@ -56,7 +57,11 @@ pub(crate) fn acknowledged_orders(record: &[Entry]) -> Vec<(Millis, u64)> {
         let reports = [body, &body["newOrderResponse"]].into_iter().chain(of_list);
         // The responses of futures have no such time.
         let of_spot = reports.filter(|report| report["transactTime"].is_u64());
-        orders.extend(of_spot.filter_map(|report| Some((entry.time, report["orderId"].as_u64()?))));
+        for report in of_spot {
+            let Some(id) = report["orderId"].as_u64() else { continue };
+            let client_id = report["clientOrderId"].as_str().unwrap_or_default().to_owned();
+            orders.push((entry.time, OrderIdentity { id, client_id }));
+        }
     }
     orders
 }
@@ -176,9 +181,9 @@ impl BotOutages<'_> {
 pub(crate) fn add_lost_orders(
     exchange: &mut Report,
     periods: &[FaultPeriod],
-    lost: &[(Millis, u64)],
+    lost: &[(Millis, OrderIdentity)],
 ) {
-    for (time, id) in lost {
+    for (time, OrderIdentity { id, .. }) in lost {
         exchange
             .violations
             .push(format!("order {id} was acknowledged to the bot and is missing in the log"));
@@ -209,7 +214,7 @@ mod tests {
             let response = Response {
                 request: number,
                 status: id.map(|_| 200),
-                body: json!({ "orderId": id, "transactTime": answered }),
+                body: json!({ "orderId": id, "clientOrderId": "own", "transactTime": answered }),
                 delivered: id.is_some(),
                 ..Response::default()
             };
@@ -242,7 +247,7 @@ mod tests {
     fn a_long_outage_and_a_lost_order_of_the_bot_each_fail_their_check() {
         let record = record(&[(900, 910, Some(7)), (950, 960, None)]);
         let acknowledged = acknowledged_orders(&record);
-        assert_eq!(acknowledged, [(910, 7)]);
+        assert_eq!(acknowledged, [(910, OrderIdentity { id: 7, client_id: "own".to_owned() })]);
         for (outage_us, lost, expected) in [
             (8_640_000, &[][..], [Outcome::Passed, Outcome::Passed]),
             (8_640_001, &[], [Outcome::Failed, Outcome::Passed]),

@@ -54,6 +54,7 @@ pub(super) struct FailoverDrill<'a> {
     /// No command up to this one is of the drill.
     earlier_commands: u64,
     switches: Vec<Switch>,
+    targets: RecoveryTargets,
     signals: &'a Signals,
     scratch: Scratch,
 }
@@ -62,6 +63,7 @@ impl<'a> FailoverDrill<'a> {
     /// Starts the nodes and the traders, or only the traders if the nodes already run.
     pub(super) fn start(
         args: &Failover,
+        targets: RecoveryTargets,
         chosen: &FaultPlan,
         start: StartNodes<'_>,
         signals: &'a Signals,
@@ -171,6 +173,7 @@ impl<'a> FailoverDrill<'a> {
             drill,
             earlier_commands,
             switches: Vec::new(),
+            targets,
             signals,
             scratch,
         })
@@ -220,7 +223,8 @@ impl<'a> FailoverDrill<'a> {
     }
 
     fn injector(&mut self) -> FaultInjector<'_> {
-        FaultInjector { cluster: &mut *self.cluster, signals: self.signals }
+        let rto = self.targets.outage_max();
+        FaultInjector { cluster: &mut *self.cluster, rto, signals: self.signals }
     }
 
     /// Switches encryption off if it is on, and then on. Records the traffic between the nodes in both states.
@@ -250,7 +254,7 @@ impl<'a> FailoverDrill<'a> {
     }
 
     /// Stops everything, and compares the traders' responses with the logs.
-    pub(super) fn end(mut self, targets: RecoveryTargets) -> Result<(Outcome, Scratch)> {
+    pub(super) fn end(mut self) -> Result<(Outcome, Scratch)> {
         let measured = self.measurement.stop()?;
         let fix = self.fix.finish()?;
         let futures = self.futures.finish()?;
@@ -264,7 +268,7 @@ impl<'a> FailoverDrill<'a> {
         let mirror = self.mirror.check(logs.first().map(|log| &log.mirror));
         let checks =
             check_traffic(&self.switches).into_iter().chain([feed, fix, futures, mirror]).collect();
-        let outcome = measured.compare(evidence, roles, self.conditions, targets);
+        let outcome = measured.compare(evidence, roles, self.conditions, self.targets);
         Ok((Outcome { checks, ..outcome }, self.scratch))
     }
 }

@@ -10,11 +10,11 @@ use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 pub enum Fault {
     /// Kill the leader with SIGKILL
     Kill,
-    /// Pause the leader for one second
+    /// Pause the leader for one second, and until another node leads
     Pause,
-    /// Disconnect the leader from the other nodes for one second
+    /// Disconnect the leader from the other nodes for one second, and until another node leads
     Partition,
-    /// Block the leader's outgoing messages for one second; it still receives
+    /// Block the leader's outgoing messages for one second, and until another node leads; it still receives
     OneWay,
     /// Delay the leader's traffic by 20 ms in both directions, for one second
     Delay,
@@ -24,7 +24,7 @@ pub enum Fault {
     Follower,
     /// Restart all nodes, one at a time
     RollingRestart,
-    /// Disconnect the leader from the other nodes for 10 seconds
+    /// Disconnect the leader from the other nodes for 10 seconds, and until another node leads
     LongPartition,
     /// Kill the leader and restart it with an empty disk
     WipedDisk,

@@ -8,15 +8,19 @@ use anyhow::{Context, Result, ensure};
 use cli_support::Signals;
 use replication::Encryption;
 
-use crate::cluster::{DrillCluster, NodeAction};
+use crate::cluster::{DrillCluster, NodeAction, wait_until};
 use crate::encryption::check_statuses;
 use crate::fault::Fault;
 use crate::links::Rule;
 use crate::power;
 
-/// The duration of the faults that do not end by themselves.
+/// The shortest duration of the faults that do not end by themselves.
 const FAULT_TIME: Duration = Duration::from_secs(1);
 const LONG_PARTITION_TIME: Duration = Duration::from_secs(10);
+/// A failed leader that nobody replaces is held this much longer than the RTO, so that its outage clearly exceeds it.
+const RTO_MARGIN: Duration = Duration::from_secs(1);
+/// In a smaller cluster the other nodes are no majority.
+const ELECTION_NODES_MIN: usize = 3;
 const WRONG_CLOCK_TIME: Duration = Duration::from_secs(3);
 const CLOCK_OFFSET_S: i64 = 86_400;
 const DELAY: Duration = Duration::from_millis(20);
@@ -36,6 +40,7 @@ pub(super) fn interrupt_check(signals: &Signals) -> impl FnMut() -> Result<()> {
 /// Injects faults into the nodes of a drill.
 pub(super) struct FaultInjector<'a> {
     pub(super) cluster: &'a mut dyn DrillCluster,
+    pub(super) rto: Duration,
     pub(super) signals: &'a Signals,
 }
 
@@ -43,33 +48,31 @@ impl FaultInjector<'_> {
     /// Injects the fault into the leader or another node, and returns when the fault is over. `next` is a node
     /// other than the leader.
     pub(super) fn inject(&mut self, fault: Fault, leader: usize, next: usize) -> Result<()> {
-        let (cut, late) = (Rule::Held, Rule::Delayed(DELAY));
+        let cut = NodeAction::SetLinks(Rule::Held, Rule::Held);
+        let mute = NodeAction::SetLinks(Rule::Held, Rule::Passes);
+        let delay = NodeAction::SetLinks(Rule::Delayed(DELAY), Rule::Delayed(DELAY));
+        let heal = NodeAction::HealLinks;
         match fault {
-            Fault::Kill => self.kill(leader),
-            Fault::Follower => self.kill(next),
-            Fault::Pause => self.for_a_time(leader, NodeAction::Pause, NodeAction::Resume),
-            Fault::Partition => {
-                self.for_a_time(leader, NodeAction::SetLinks(cut, cut), NodeAction::HealLinks)
+            Fault::Kill => {
+                self.fail_leader(leader, NodeAction::Kill, Duration::ZERO, &[NodeAction::Start])
             }
-            Fault::OneWay => self.for_a_time(
-                leader,
-                NodeAction::SetLinks(cut, Rule::Passes),
-                NodeAction::HealLinks,
-            ),
-            Fault::Delay => {
-                self.for_a_time(leader, NodeAction::SetLinks(late, late), NodeAction::HealLinks)
+            Fault::Follower => {
+                self.act(next, NodeAction::Kill)?;
+                self.act(next, NodeAction::Start)
             }
+            Fault::Pause => {
+                self.fail_leader(leader, NodeAction::Pause, FAULT_TIME, &[NodeAction::Resume])
+            }
+            Fault::Partition => self.fail_leader(leader, cut, FAULT_TIME, &[heal]),
+            Fault::OneWay => self.fail_leader(leader, mute, FAULT_TIME, &[heal]),
+            Fault::Delay => self.hold(leader, delay, FAULT_TIME, heal),
             Fault::Transfer => self.transfer(leader, next),
             Fault::RollingRestart => self.restart_all(leader),
-            Fault::LongPartition => self.hold(
-                leader,
-                NodeAction::SetLinks(cut, cut),
-                LONG_PARTITION_TIME,
-                NodeAction::HealLinks,
-            ),
-            Fault::WipedDisk => [NodeAction::Kill, NodeAction::Wipe, NodeAction::Start]
-                .into_iter()
-                .try_for_each(|action| self.act(leader, action)),
+            Fault::LongPartition => self.fail_leader(leader, cut, LONG_PARTITION_TIME, &[heal]),
+            Fault::WipedDisk => {
+                let replace = [NodeAction::Wipe, NodeAction::Start];
+                self.fail_leader(leader, NodeAction::Kill, Duration::ZERO, &replace)
+            }
             Fault::Clock => self.hold(
                 leader,
                 NodeAction::SetClock(CLOCK_OFFSET_S),
@@ -139,14 +142,40 @@ impl FaultInjector<'_> {
         client.hand_over(leader, next)
     }
 
-    /// Kills a node and restarts it at once.
-    fn kill(&mut self, node: usize) -> Result<()> {
-        self.act(node, NodeAction::Kill)?;
-        self.act(node, NodeAction::Start)
+    /// Holds a fault for `time_min`, and then until another node leads. A real failure does not end by itself, so the
+    /// return of the leader must not be what meets the RTO.
+    fn fail_leader(
+        &mut self,
+        leader: usize,
+        begin: NodeAction,
+        time_min: Duration,
+        end: &[NodeAction],
+    ) -> Result<()> {
+        self.act(leader, begin)?;
+        thread::sleep(time_min);
+        let timeout = self.rto.saturating_add(RTO_MARGIN).saturating_sub(time_min);
+        let waited = self.wait_for_successor(leader, timeout);
+        // An interrupted drill must not leave the user's node frozen or cut off.
+        end.iter().try_for_each(|action| self.act(leader, *action))?;
+        waited
     }
 
-    fn for_a_time(&mut self, node: usize, begin: NodeAction, end: NodeAction) -> Result<()> {
-        self.hold(node, begin, FAULT_TIME, end)
+    #[allow(clippy::print_stderr, reason = "progress, not a log line")]
+    fn wait_for_successor(&self, leader: usize, timeout: Duration) -> Result<()> {
+        let client = self.cluster.client();
+        if client.count() < ELECTION_NODES_MIN {
+            return Ok(());
+        }
+        let leads =
+            |node| client.patient_status(node).is_some_and(|status| status.role == "leader");
+        let has_successor = || Ok((1..=client.count()).filter(|node| *node != leader).any(leads));
+        if !wait_until(timeout, interrupt_check(self.signals), has_successor)? {
+            eprintln!(
+                "drill: no other node has taken over within the RTO, so the drill ends the fault; a real one could \
+                 last longer. Check cluster.election_timeout_ms"
+            );
+        }
+        Ok(())
     }
 
     fn hold(

@@ -104,7 +104,7 @@ pub fn failover(
         Some(file) => eprintln!("drill: on the nodes of {}", file.display()),
         None => eprintln!("drill: starting {}", count(args.nodes.into(), "node")),
     }
-    let mut drill = FailoverDrill::start(args, &chosen, start, signals)?;
+    let mut drill = FailoverDrill::start(args, targets, &chosen, start, signals)?;
     let burning = (0..args.busy).map(|_| Worker::spawn("busy", |stop| busy_loop(&stop)));
     let burning: Vec<_> = burning.collect::<Result<_, _>>()?;
     drill.check_load()?;
@@ -126,7 +126,7 @@ pub fn failover(
     }
     drop(burning);
     eprintln!("drill: comparing the logs with the traders' responses");
-    let (outcome, mut scratch) = drill.end(targets)?;
+    let (outcome, mut scratch) = drill.end()?;
     let mut report = Report {
         is_interrupted,
         lacks_named_fault: chosen.lacks_named_fault,

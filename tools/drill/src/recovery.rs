@@ -22,6 +22,11 @@ impl RecoveryTargets {
         self.rto.map_or(DOWNTIME_BUDGET_US, microseconds)
     }
 
+    /// `--rto`, or its default.
+    pub(crate) fn outage_max(&self) -> Duration {
+        Duration::from_micros(self.rto_us())
+    }
+
     pub(crate) fn rpo_us(&self) -> Option<u64> {
         self.rpo.map(microseconds)
     }
