@@ -304,7 +304,13 @@ fn a_value_is_not_taken_for_the_volume() {
         with("price,qty", "50,2").updates()
     );
     has(&with("o,h,l,c,vol,turnover", "50,51,49,50,2,10000").info(), "lots or contracts");
-    has(&with("o,h,l,c,Volume USDT", "50,51,49,50,100").info(), "suggests the quote asset");
+    let in_quote = || with("o,h,l,c,Volume USDT", "50,51,49,50,100");
+    assert_eq!(in_quote().updates(), expected);
+    let of_units = with("o,h,l,c,v", "50,51,49,50,100").updates();
+    assert_eq!(in_quote().table("candles").updates(), of_units);
+    has(&in_quote().table("candles").info(), "suggests the quote asset");
+    let of_tether = |header| given("USDTTRY.csv", table(header, 9, |_| "50,51,49,50,100".into()));
+    assert_eq!(of_tether("o,h,l,c,Volume USDT").updates(), of_tether("o,h,l,c,v").updates());
     has(&with("instId,px,sz", "ABC-USDT-SWAP,50,2").info(), "in contracts");
 }
 

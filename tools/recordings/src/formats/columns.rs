@@ -72,6 +72,8 @@ pub(super) struct Columns {
     pub(super) has_short_dates: bool,
     /// A market capitalization stands beside the volume, and nothing says that the volume is in the base asset.
     pub(super) has_capitalization: bool,
+    /// The currency that the only volume of candles has in its name, as in `Volume USD`.
+    pub(super) volume_currency: Option<&'static str>,
     pub(super) levels: Levels,
     /// The value of the side that means a bid or a buying taker, if the usual words do not apply.
     pub(super) buy: Option<Vec<u8>>,
@@ -105,6 +107,7 @@ impl Columns {
             is_venue_stated: header.is_stated(Column::Venue),
             has_short_dates: false,
             has_capitalization: false,
+            volume_currency: None,
             levels: Levels::new(),
             buy: None,
             names: header.written.clone(),

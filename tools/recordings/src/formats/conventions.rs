@@ -10,7 +10,7 @@ use super::layout::{Column, Layout, Publisher};
 use super::number::{DecimalMark, is_missing, is_number};
 use super::records::shown;
 use super::table::{Shape, Table};
-use super::{short_dates, yahoo};
+use super::{short_dates, volumes, yahoo};
 use crate::date::{DateOrder, WrittenTime};
 use crate::input::Input;
 use crate::interval::Interval;
@@ -61,6 +61,10 @@ pub(super) fn infer(input: &Input, shape: &mut Shape, options: &Options) -> Resu
     }
     // The volume of a stock counts shares, also beside its capitalization.
     shape.conventions.has_market_wide_volume = shape.columns.has_capitalization && !is_stock;
+    shape.conventions.volume_currency = shape.columns.volume_currency.filter(|currency| {
+        let mut names = input.names().chain(options.symbols.iter().map(String::as_str));
+        !names.any(|name| volumes::has_base(name, currency))
+    });
     Ok(())
 }
 

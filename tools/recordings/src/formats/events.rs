@@ -23,6 +23,8 @@ const QUOTE_VOLUME: &str =
     "Yahoo has the volume of a coin in the quote currency: it is converted at the close";
 const BESIDE_CAPITALIZATION: &str = "beside a market capitalization, the volume is in the quote currency: it is \
      divided by the price. If it counts coins or shares, name the capitalization's column with `ignore=` in --table";
+const NAMED_AFTER_QUOTE: &str = "the volume is named after the quote currency: it is divided by the price. If it \
+     counts coins or shares, give `--table candles`";
 const SWAPPED: &str =
     "the volumes in the base and the quote asset are swapped: such rows are corrected";
 const NO_VOLUME: &str =
@@ -196,6 +198,8 @@ impl TableReader {
     fn in_base_asset(&mut self, volume: u128, price: u128, number: u64) -> u128 {
         if self.table.shape.conventions.has_market_wide_volume {
             self.notes.add(number, BESIDE_CAPITALIZATION);
+        } else if self.is_volume_named_after_quote() {
+            self.notes.add(number, NAMED_AFTER_QUOTE);
         } else if self.table.shape.columns.layout == Layout::Candles && self.is_coin_of_yahoo() {
             self.notes.add(number, QUOTE_VOLUME);
         } else {
@@ -203,6 +207,12 @@ impl TableReader {
         }
         let steps = volume.saturating_mul(ONE / HALF_VOLUME_STEP).checked_div(price);
         steps.unwrap_or(0).saturating_mul(HALF_VOLUME_STEP)
+    }
+
+    fn is_volume_named_after_quote(&self) -> bool {
+        self.table.shape.conventions.volume_currency.is_some_and(|currency| {
+            !volumes::has_base(&String::from_utf8_lossy(self.table.cell(Column::Symbol)), currency)
+        })
     }
 
     fn is_coin_of_yahoo(&self) -> bool {

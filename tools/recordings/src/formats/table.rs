@@ -48,6 +48,8 @@ pub(super) struct Conventions {
     pub(super) has_unix_weeks: bool,
     /// The volume stands beside the market capitalization of a coin, so it is in the quote currency.
     pub(super) has_market_wide_volume: bool,
+    /// The volume is named after this currency, which neither the file's name nor `--symbols` has as the base asset.
+    pub(super) volume_currency: Option<&'static str>,
     pub(super) is_from_yahoo: bool,
     /// The ticker in the header, or else the name of the file, is that of a coin at Yahoo.
     pub(super) is_coin: bool,

@@ -12,6 +12,8 @@ const VALUE_WORDS: [&str; 7] = ["quote", "turnover", "amount", "notional", "valu
 /// A volume whose name has other words may name the base asset, as `Volume BTC` does.
 const NEUTRAL_WORDS: [&str; 10] =
     ["volumes", "volume", "vol", "total", "traded", "24h", "quote", "usdt", "usd", "eur"];
+/// The quote currencies that the name of a volume may end or begin with.
+const CURRENCIES: [&str; 4] = ["USDT", "USDC", "USD", "EUR"];
 
 pub(super) fn check(reading: &mut Columns, sample: &Sample) {
     let role = match reading.layout {
@@ -46,6 +48,8 @@ pub(super) fn check(reading: &mut Columns, sample: &Sample) {
         }
     } else if is_beside_capitalization(reading, volume) {
         reading.has_capitalization = true;
+    } else if let Some(currency) = named_currency(reading, volume) {
+        reading.volume_currency = Some(currency);
     } else if let Some(doubt) = doubt(reading, sample, volume) {
         reading.notes.push(format!("`{name}` is played as units of the base asset, but {doubt}"));
     }
@@ -57,6 +61,20 @@ fn is_beside_capitalization(reading: &Columns, volume: usize) -> bool {
     let other_words = NEUTRAL_WORDS.iter().fold(name, |rest, word| rest.replace(word, ""));
     other_words.is_empty()
         && reading.unexplained().iter().any(|position| is_capitalization(&reading.names[*position]))
+}
+
+/// A `--table` that has such a column as the volume says that it counts units.
+fn named_currency(reading: &Columns, volume: usize) -> Option<&'static str> {
+    if reading.layout != Layout::Candles || reading.statement.is_some() {
+        return None;
+    }
+    let rest = plain(reading.names.get(volume)?).replace("volume", "");
+    CURRENCIES.into_iter().find(|currency| rest.eq_ignore_ascii_case(currency))
+}
+
+/// Whether a symbol, or the name of a file, has this currency as its base asset, as `USDTTRY` has.
+pub(super) fn has_base(name: &str, currency: &str) -> bool {
+    name.get(..currency.len()).is_some_and(|start| start.eq_ignore_ascii_case(currency))
 }
 
 fn doubt(reading: &Columns, sample: &Sample, volume: usize) -> Option<String> {
