@@ -172,7 +172,7 @@ impl FaultInjector<'_> {
         if !wait_until(timeout, interrupt_check(self.signals), has_successor)? {
             eprintln!(
                 "drill: no other node has taken over within the RTO, so the drill ends the fault; a real one could \
-                 last longer. Check cluster.election_timeout_ms"
+                 last longer"
             );
         }
         Ok(())

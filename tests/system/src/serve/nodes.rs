@@ -43,15 +43,6 @@ fn a_drill_that_misses_its_rto_fails_and_loses_nothing() {
     assert_eq!(report["isPassed"], false);
 }
 
-#[test]
-fn a_frozen_leader_that_is_not_replaced_in_time_misses_the_rto() {
-    let folder = tempfile::tempdir().unwrap();
-    let mut drill = outcry(folder.path(), &["drill", "failover", "--runs", "1", "--load", "100"]);
-    drill.args(["--fault", "pause", "--rto", "3s", "--set", "cluster.election_timeout_ms=60000"]);
-    let report = run_drill(&mut drill);
-    assert_eq!(report["faults"][0]["recovery"]["isMet"], false);
-}
-
 /// A demo that ends with the test.
 struct Demo {
     process: Process,

@@ -41,6 +41,31 @@ fn the_manuals_copy_loses_nothing_and_a_command_without_effect_fails() {
 }
 
 #[test]
+fn a_frozen_leader_that_no_node_replaces_misses_the_rto() {
+    let folder = tempfile::tempdir().unwrap();
+    let (settings, servers) = three(folder.path(), |setting| setting);
+    // The command freezes the followers too, so they hold no election.
+    let all =
+        Vec::from_iter(servers.iter().map(|server| server.process.id().to_string())).join(" ");
+    let mut text = format!("token = '{TOKEN}'\nsymbol = 'LTCUSDT'\n");
+    for (setting, server) in settings.iter().zip(&servers) {
+        text += &format!(
+            "[[node]]\nhttp = '{}'\nlogs = '{} backup {} copy && mv copy/* .'\n\
+             freeze = 'kill -s STOP {all}'\nthaw = 'kill -s CONT {all}'\n",
+            server.http,
+            program(),
+            setting.data().display()
+        );
+    }
+    let file = folder.path().join("cluster.toml");
+    fs::write(&file, text).unwrap();
+    let mut drill = command(&["drill", "failover", "--runs", "1", "--load", "1"]);
+    drill.args(["--fault", "pause", "--rto", "5s", "--cluster"]).arg(&file);
+    let report = run_drill(drill.env("TMPDIR", folder.path()));
+    assert_eq!(report["faults"][0]["recovery"]["isMet"], false);
+}
+
+#[test]
 fn the_examples_wipe_stops_the_service_and_empties_a_folder_behind_a_link() {
     let example: toml::Table = EXAMPLE.parse().unwrap();
     for (node, number) in example["node"].as_array().unwrap().iter().zip(1..) {
