@@ -11,7 +11,7 @@ use anyhow::{Context, Result, ensure};
 use bus::{EventReader, Readers, SavedViews};
 use config::contract::WALLET_SUFFIX;
 use gateway_core::state::host::RankingQuery;
-use gateway_core::state::rounds::UNRANKED_ACCOUNTS;
+use gateway_core::state::own_accounts::UNRANKED_ACCOUNTS;
 use node::offline::Folder;
 use node::venue::VenueState;
 use pnl::{Ranking, RankingScope, SavedFigures, default_quote};
@@ -173,7 +173,7 @@ impl Following {
 
 #[cfg(test)]
 mod tests {
-    use gateway_core::state::rounds::DEMO_BOTS;
+    use gateway_core::state::own_accounts::DEMO_BOTS;
 
     use super::*;
 

@@ -16,7 +16,7 @@ use super::request::{
     Admin, AdminResult, amount, decimal, find, find_instrument, list, object, rejection,
 };
 
-const DEMO_MAKER: &str = gateway_core::state::rounds::DEMO_BOTS[0];
+const DEMO_MAKER: &str = gateway_core::state::own_accounts::DEMO_BOTS[0];
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]

@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use gateway_core::error::ApiError;
 use gateway_core::state::Views;
-use gateway_core::state::rounds::{Reset, UNRANKED_ACCOUNTS};
+use gateway_core::state::own_accounts::UNRANKED_ACCOUNTS;
+use gateway_core::state::rounds::Reset;
 use protocol::command::{AccountName, DefineAccount, Transfer, TransferId, account_permission};
 use protocol::instrument::AssetName;
 use protocol::rounds::ADDED_FUNDS;

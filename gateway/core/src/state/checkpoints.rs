@@ -13,15 +13,17 @@ use protocol::command::{
 };
 use protocol::futures::{ContractOrderWithOptions, NewContractOrder};
 use protocol::instrument::Symbol;
+use protocol::rounds::BeginRound;
+use protocol::rules::RULES_ROUNDS;
 use protocol::{
     AccountId, Amount, AssetId, Command, Envelope, InstrumentStatus, OrderKind, OrderListId,
     OrderListKind, Quantity, QuantityUnit, Stamp, TimeInForce, TransferDirection,
 };
 
 use super::Views;
-use super::futures_checkpoint::{self, FuturesCheckpoint, demo_bots, local_accounts};
+use super::futures_checkpoint::{self, FuturesCheckpoint};
 use super::loans_checkpoint::{LoansCheckpoint, is_buy_in, permit, remove_loans};
-use super::rounds::begin_round;
+use super::own_accounts::{demo_bots, local_accounts};
 
 /// The maximum number of checkpoints.
 pub const CHECKPOINTS_MAX: usize = 64;
@@ -134,6 +136,13 @@ impl Checkpoint {
         let closed = all.filter(|(_, status)| *status != InstrumentStatus::Trading);
         closed.map(|(symbol, status)| set_status(*symbol, *status))
     }
+}
+
+/// Returns the command that begins a round for this account, or with an empty name for all. It is `None` during an
+/// upgrade, while a node of the cluster does not know rounds.
+pub(super) fn begin_round(views: &Views, account: AccountName) -> Option<Command> {
+    let command = BeginRound { envelope: Envelope::INTERNAL, account };
+    (views.controls.rules_version >= RULES_ROUNDS).then(|| command.into())
 }
 
 /// Returns the transfers that turn the current balances into the wanted ones.

@@ -7,7 +7,7 @@ use protocol::futures::*;
 use protocol::{AccountId, Amount, AssetId, Command, Envelope, InstrumentId, Price, Stamp};
 
 use super::Views;
-use super::rounds::DEMO_BOTS;
+use super::own_accounts::local_accounts;
 
 const ENVELOPE: Envelope = Envelope::INTERNAL;
 
@@ -131,20 +131,6 @@ fn restore(id: PositionId, position: Position) -> RestorePosition {
     let (account, instrument, position_side) = id;
     let debt = Amount::ZERO;
     RestorePosition { envelope: ENVELOPE, account, instrument, position_side, position, debt }
-}
-
-/// The accounts that a checkpoint restores: all but those of mirrors, of insurance, and of the demo's bots. Those bots
-/// quote the generated price, which a revert does not move back.
-pub(super) fn local_accounts(views: &Views) -> impl Iterator<Item = &Account> {
-    let mirrors = views.controls.mirrors.values().map(|it| it.account);
-    let insurance = views.market.contracts().map(|(_, contract)| contract.insurance);
-    let bots = demo_bots(views).map(|account| account.id);
-    let house = BTreeSet::from_iter(mirrors.chain(insurance).chain(bots));
-    views.accounts.iter().filter(move |it| !house.contains(&it.id))
-}
-
-pub(super) fn demo_bots(views: &Views) -> impl Iterator<Item = &Account> {
-    DEMO_BOTS.iter().filter_map(|name| views.accounts.by_name(name))
 }
 
 fn has_source(views: &Views, id: InstrumentId) -> bool {

@@ -11,7 +11,7 @@ use protocol::short_sales::{
 use protocol::{Amount, Command, Envelope, InstrumentId, Quantity};
 
 use super::Views;
-use super::futures_checkpoint::local_accounts;
+use super::own_accounts::local_accounts;
 
 const ENVELOPE: Envelope = Envelope::INTERNAL;
 

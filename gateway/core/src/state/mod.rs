@@ -30,6 +30,7 @@ mod loans_checkpoint;
 pub mod long_queries;
 mod order_core;
 mod order_state;
+pub mod own_accounts;
 pub mod pending;
 mod price_readers;
 pub mod publishers;

@@ -4,27 +4,12 @@ use std::collections::BTreeMap;
 
 use accounts::Account;
 use protocol::command::{AccountName, SetKillSwitch};
-use protocol::rounds::BeginRound;
-use protocol::rules::RULES_ROUNDS;
 use protocol::{AccountId, Amount, AssetId, Command, Envelope};
 
 use super::Views;
-use super::checkpoints::{Balances, balances_of, transfers};
+use super::checkpoints::{Balances, balances_of, begin_round, transfers};
 use super::futures_checkpoint::remove_positions;
 use super::loans_checkpoint::remove_loans;
-
-/// The accounts of the demo's own bots.
-pub const DEMO_BOTS: [&str; 3] = ["demo-maker", "demo-noise", "demo-taker"];
-/// The accounts that the exchange trades with itself.
-pub const UNRANKED_ACCOUNTS: [&str; 5] =
-    [DEMO_BOTS[0], DEMO_BOTS[1], DEMO_BOTS[2], "insurance", "outcry-mirror"];
-
-/// Returns the command that begins a round for this account, or with an empty name for all. It is `None` during an
-/// upgrade, while a node of the cluster does not know rounds.
-pub fn begin_round(views: &Views, account: AccountName) -> Option<Command> {
-    let command = BeginRound { envelope: Envelope::INTERNAL, account };
-    (views.controls.rules_version >= RULES_ROUNDS).then(|| command.into())
-}
 
 /// The reset of some accounts. Its steps must be planned and executed in the order of its methods.
 #[derive(Debug, Default)]
