@@ -76,6 +76,7 @@ pub(super) struct Tap {
     recorder: Recorder,
     connection: u64,
     protocol: Protocol,
+    has_request: bool,
     /// By direction: bytes that are not a whole message yet, and the fragments of a WebSocket message.
     unread: [Vec<u8>; 2],
     fragments: [Vec<u8>; 2],
@@ -112,6 +113,10 @@ impl Tap {
     }
 
     pub(super) fn close(self, by: Closer) {
+        // `outcry exec` tries the address before it starts the bot. That is not the bot's first request.
+        if !self.has_request {
+            return;
+        }
         let http = self.http_requests.iter().map(|it| it.0);
         for request in http.chain(self.socket_requests.values().copied()) {
             self.add(Kind::Response(Response { request, ..Response::default() }));
@@ -136,7 +141,8 @@ impl Tap {
         number
     }
 
-    fn request(&self, method: &str, mut params: Params) -> u64 {
+    fn request(&mut self, method: &str, mut params: Params) -> u64 {
+        self.has_request = true;
         params.retain(|name, _| name != "signature" && name != "apiKey");
         let request = Request { method: method.to_owned(), params, api: None };
         let is_order = request.sends_order();
@@ -330,6 +336,11 @@ mod tests {
             (&7.into(), &true.into())
         );
         assert_eq!((&record[3]["request"], &record[3]["delivered"]), (&3.into(), &false.into()));
+    }
+
+    #[test]
+    fn a_connection_without_a_request_is_not_recorded() {
+        assert_eq!(recorded(&[]), Vec::<Value>::new());
     }
 
     #[test]
