@@ -20,8 +20,8 @@ lot_size = { min_qty = 1, max_qty = 1000000, step_size = 1 }
 [instrument.calendar]
 daily_price_limit = "0.3"
 entries = [
-    { days = "sun", time = "03:00", status = "TRADING" },
-    { days = "sun", time = "04:00", status = "CLOSED" },
+    { days = "OPEN_DAY", time = "03:00", status = "TRADING" },
+    { days = "OPEN_DAY", time = "04:00", status = "CLOSED" },
 ]
 "#;
 
@@ -29,7 +29,10 @@ entries = [
 fn exchange() -> (TempDir, Server) {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("stock.toml");
-    std::fs::write(&file, STOCK).unwrap();
+    // The tests open the market themselves, so its calendar must not. The list begins three days after 1 January 1970.
+    let weekdays = ["sun", "mon", "tue", "wed", "thu", "fri", "sat"];
+    let in_three_days = weekdays[(now_ms() / DAY_MS % 7) as usize];
+    std::fs::write(&file, STOCK.replace("OPEN_DAY", in_three_days)).unwrap();
     let setting = Setting::demo(folder.path()).with(&[
         "--no-bots",
         "--fee",
