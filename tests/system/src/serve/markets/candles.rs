@@ -3,8 +3,10 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use node::offline::Folder;
 use protocol::random::Random;
 use serde_json::{Value, json};
+use store::segment::LogKind;
 
 use super::{depth, get, status};
 use crate::serve::api::{Trader, rows, units};
@@ -186,13 +188,18 @@ fn streams_have_the_files_candles_and_the_book_at_full_speed() {
     assert_eq!((book.len(), &book), (41, &levels(&last, ["bids", "asks"])));
 }
 
-fn log_bytes(server: &Server) -> u64 {
-    let cursors = server.admin("GET", "state", &Value::Null).ok()["cursors"].take();
-    ["appended", "published"].iter().map(|it| cursors[it]["position"].as_u64().unwrap()).sum()
+/// Leaves out the headers of frames, because the machine's speed decides how many records share a frame.
+fn record_bytes(folder: &Path) -> usize {
+    let data = Folder::open(&Setting::demo(folder).data()).unwrap();
+    let mut bytes = 0;
+    for kind in [LogKind::Commands, LogKind::Events] {
+        data.scan(kind, &mut |frame| bytes += frame.payload.len()).unwrap();
+    }
+    bytes
 }
 
 #[test]
-fn a_candle_takes_at_most_two_kilobytes_of_log() {
+fn a_candle_takes_at_most_1800_bytes_of_records() {
     for (length, candles_per_run) in [(MINUTE, 300), (MINUTE, 1), (HOUR, 1)] {
         let folder = tempfile::tempdir().unwrap();
         let server = start(folder.path(), &[("BTCUSDT", &random_walk(301))], length, &[]);
@@ -200,12 +207,12 @@ fn a_candle_takes_at_most_two_kilobytes_of_log() {
         for order in ["side=BUY&price=40000", "side=BUY&price=41000", "side=SELL&price=90000"] {
             send(&mut trader, "order", &format!("{order}&type=LIMIT&timeInForce=GTC&quantity=0.1"));
         }
-        let before = log_bytes(&server);
+        let before = record_bytes(folder.path());
         for count in (0..=300).step_by(candles_per_run).skip(1) {
             run(&server, START + count * length, "max");
         }
-        let bytes = (log_bytes(&server) - before) / 300;
+        let bytes = (record_bytes(folder.path()) - before) / 300;
         println!("{bytes} bytes for a candle of {length} ms, {candles_per_run} in each run");
-        assert!(bytes <= 2_000, "{bytes}");
+        assert!(bytes <= 1_800, "{bytes}");
     }
 }
