@@ -26,6 +26,10 @@ TCP_SERVER = f"""{SERVE}
 serve(socket.create_server((sys.argv[1], 5432)))
 sys.exit(subprocess.call(sys.argv[2:]))
 """
+UNIX_SERVER = f"""{SERVE}
+serve(socket.create_server(sys.argv[1], family=socket.AF_UNIX))
+sys.exit(subprocess.call(sys.argv[2:]))
+"""
 # It starts when the bot runs, in a new folder as under systemd. `before` says what there is until then.
 LATE_SERVER = f"""{SERVE}
 path, before, *command = sys.argv[1:]
@@ -145,3 +149,21 @@ def test_the_rest_of_run_is_as_before(shell):
         TMPDIR=/run/user {BACKTEST} -- sh -ec '{bot}; {TRADE}'
         test ! -e own"""
     assert "mine\nmine\n" in with_mounts(shell, script)
+
+
+def test_runs_side_by_side_do_not_hide_the_sockets_of_each_other(shell):
+    """If each run did, the eleventh would exceed the limit of hidden sockets."""
+    (shell.folder / "server.py").write_text(UNIX_SERVER)
+    (shell.folder / "runs.sh").write_text(
+        f"""
+        mkdir started
+        trap 'kill $runs; wait' EXIT
+        for run in $(seq 11); do
+            {BACKTEST} --share started -- sh -c "touch started/$run; exec sleep 600" &
+            runs="$runs $!"
+            until [ -e started/$run ]; do kill -0 $! && sleep 0.1 || exit 1; done
+        done
+        """
+    )
+    shell.run("python3 server.py $PWD/db sh runs.sh")
+    assert len(list((shell.folder / "started").iterdir())) == 11

@@ -65,6 +65,8 @@ const OF_SESSION: [&str; 11] = [
 const HIDDEN_MAX: usize = 700;
 /// The most entries of a folder that are searched for the sockets of containers.
 const SEARCHED_MAX: usize = 3_000;
+/// The names of replacements begin with this.
+const REPLACEMENT_PREFIX: &str = "outcry-replacement-";
 
 #[derive(Default)]
 pub(super) struct Sockets {
@@ -249,12 +251,14 @@ impl Serving {
 fn replacement_name(path: &Path) -> String {
     let mut hasher = DefaultHasher::new();
     path.hash(&mut hasher);
-    format!("{:016x}", hasher.finish())
+    format!("{REPLACEMENT_PREFIX}{:016x}", hasher.finish())
 }
 
 /// The sockets on which a server listens, without links in their paths.
 fn in_use() -> BTreeSet<PathBuf> {
-    let bound = listeners::unix();
+    let mut bound = listeners::unix();
+    // If runs replaced each other's replacements, each further run would double their number.
+    bound.retain(|path| !path.to_string_lossy().starts_with(REPLACEMENT_PREFIX));
     let mut paths = Vec::new();
     let mut names_not_found = BTreeSet::new();
     let mut working_folders = None;
