@@ -43,6 +43,8 @@ pub enum Network {
     Isolated,
 }
 
+const CANDLES_FILE: &str = "BTCUSDT-1m-2024-03.csv";
+
 pub struct Backtest {
     /// Its process is that of `outcry backtest`.
     pub server: Server,
@@ -73,7 +75,7 @@ impl Backtest {
     }
 
     pub fn start(network: Network, flags: &[&str]) -> Backtest {
-        Backtest::spawn(network, "BTCUSDT-1m-2024-03.csv", &candles(), flags).with_next_bot()
+        Backtest::spawn(network, CANDLES_FILE, &candles(), flags).with_next_bot()
     }
 
     /// Waits for the next start of the bot.
@@ -120,13 +122,18 @@ impl Backtest {
 
     /// Returns the exit code, the JSON and the output, and checks that nothing is left.
     pub fn finish(mut self) -> (i32, Value, String) {
-        let code = self.server.process.wait().code().unwrap();
+        let result = self.result();
         let env = &self.server.env;
         let left = [
             Path::new("/proc").join(&env["PID"]),
             PathBuf::from(&env["BOT_DIR"]).with_file_name(""),
         ];
         assert!(left.iter().all(|it| !it.exists()), "{left:?}");
+        result
+    }
+
+    fn result(&mut self) -> (i32, Value, String) {
+        let code = self.server.process.wait().code().unwrap();
         let read = |name: &str| fs::read_to_string(self.folder.path().join(name)).unwrap();
         assert_eq!(read("result.html").contains(">Complete</p>"), code == 0);
         (code, serde_json::from_str(&read("result.json")).unwrap(), self.server.process.output())
@@ -197,6 +204,8 @@ pub fn check_partial_runs(network: Network) {
     backtest.server.process.terminate();
     let (code, json, _) = backtest.finish();
     assert_eq!((code, &json["status"]), (130, &"interrupted".into()));
-    let (code, json, _) = Backtest::start(network, &["--patience", "2"]).finish();
+    // On a slow machine, the patience ends before the bot has written its variables.
+    let flags = ["--patience", "2"];
+    let (code, json, _) = Backtest::spawn(network, CANDLES_FILE, &candles(), &flags).result();
     assert_eq!((code, &json["status"]), (1, &"bot-stalled".into()));
 }
