@@ -25,6 +25,21 @@ fn other_forms_give_the_same_updates_as_plain_candles() {
 }
 
 #[test]
+fn a_renamed_download_of_yahoo_is_a_coins_if_it_trades_on_weekends() {
+    let is_converted = |days: &[u32], volume: &str| {
+        let rows = days.iter().map(|day| format!("2024-01-{day:02},10,12,9,11,11,{volume}\n"));
+        let text =
+            format!("Date,Open,High,Low,Close,Adj Close,Volume\n{}", String::from_iter(rows));
+        given("BTCUSD.csv", text).info().contains("in the quote currency")
+    };
+    let all_days = Vec::from_iter(1..=21);
+    let weekdays = Vec::from_iter((1..=21).filter(|day| (day - 1) % 7 < 5));
+    assert!(is_converted(&all_days, "55000000"));
+    assert!(!is_converted(&weekdays, "55000000"));
+    assert!(!is_converted(&all_days, "55000000.25"));
+}
+
+#[test]
 fn an_error_names_its_real_cause() {
     let exchanges = "exchange,time,open,high,low,close\n\
                      a,2024-01-01 00:00,2,3,1,2\na,2024-01-01 00:01,2,3,1,2\nb,2024-01-01 00:00,3,3,1,2\n";

@@ -48,16 +48,21 @@ pub(super) fn infer(input: &Input, shape: &mut Shape, options: &Options) -> Resu
     if is_candles {
         let candles = CandleTimes::of(&mut Table::open(input, shape.clone())?);
         candles.settle(input, shape, options)?;
+        let mut trades_all_week = None;
         if let Some(interval) = shape.conventions.interval {
             shape.conventions.has_last_moments =
                 !shape.columns.has(Column::CloseTime) && candles.are_last_moments(interval);
             shape.conventions.has_unix_weeks = candles.are_unix_weeks();
-            is_stock = candles.trade_all_week(interval).map_or(is_stock, |is_coin| !is_coin);
+            trades_all_week = candles.trade_all_week(interval);
         }
+        is_stock = trades_all_week.map_or(is_stock, |is_coin| !is_coin);
         shape.conventions.is_from_yahoo = yahoo::is_header(&shape.columns, &candles.first_volume);
         let ticker = shape.columns.symbol.as_deref();
-        shape.conventions.is_coin =
-            ticker.map_or_else(|| input.names().any(yahoo::is_coin), yahoo::is_coin);
+        // Users rename a download. At Yahoo, only coins trade on each day of the week.
+        shape.conventions.is_coin = ticker
+            .map_or_else(|| input.names().any(yahoo::is_coin), yahoo::is_coin)
+            || trades_all_week == Some(true)
+                && yahoo::is_download(&shape.columns, &candles.first_volume);
     }
     // The volume of a stock counts shares, also beside its capitalization.
     shape.conventions.has_market_wide_volume = shape.columns.has_capitalization && !is_stock;

@@ -31,10 +31,18 @@ pub(super) fn is_own_header(columns: &Columns) -> bool {
 /// Whether the header is Yahoo's. Its shortest form is common, and counts only with a large whole volume.
 pub(super) fn is_header(columns: &Columns, first_volume: &[u8]) -> bool {
     let has = |name: &&str| columns.names.iter().any(|it| it == name);
-    let whole = first_volume.strip_suffix(b".0").unwrap_or(first_volume);
     let is_shortest = columns.names.len() == 6 && ["Date", "Volume"].iter().all(has);
-    has_own_columns(columns)
-        || is_shortest && whole.len() > 6 && whole.iter().all(u8::is_ascii_digit)
+    has_own_columns(columns) || is_shortest && is_large_and_whole(first_volume)
+}
+
+/// Whether the volume is Yahoo's too. Some programs want Yahoo's columns for the data of other venues.
+pub(super) fn is_download(columns: &Columns, first_volume: &[u8]) -> bool {
+    has_own_columns(columns) && is_large_and_whole(first_volume)
+}
+
+fn is_large_and_whole(volume: &[u8]) -> bool {
+    let whole = volume.strip_suffix(b".0").unwrap_or(volume);
+    whole.len() > 6 && whole.iter().all(u8::is_ascii_digit)
 }
 
 fn has_own_columns(columns: &Columns) -> bool {
