@@ -20,9 +20,11 @@ pub struct Message<'a> {
     pub error: Option<Reject>,
     /// The parsed bytes if they are UTF-8, else empty. One check of all costs less than one of each value.
     text: &'a str,
-    /// The [`tag_bit`]s that no parsed field has. Half of the tags that are looked up were not sent.
-    absent: u64,
-    /// No tag is above this. The tags of a usual order are low, and a high one may share its bit with one of them.
+    /// For each [`slot`]: no field before this index has a tag of that slot.
+    starts: [u8; SLOTS],
+    /// Two fields have tags of the same slot.
+    has_shared_slot: bool,
+    /// No tag is above this. The tags of a usual order are low, and a high one may share its slot with one of them.
     tag_max: u32,
 }
 
@@ -42,8 +44,11 @@ impl Default for Message<'_> {
 /// Enough for an order or its report, so that parsing allocates once.
 const FIELDS_EXPECTED: usize = 40;
 
-const fn tag_bit(tag: u32) -> u64 {
-    1 << (tag % 64)
+const SLOTS: usize = 64;
+
+/// The tags of a usual order each have a slot of their own.
+const fn slot(tag: u32) -> usize {
+    tag as usize % SLOTS
 }
 
 /// Returns the tag of the data field whose length this tag gives. Such a value may contain separators.
@@ -60,15 +65,24 @@ const fn data_tag(length_tag: u32) -> Option<u32> {
 /// Reads a well-formed field with a tag of up to five digits, in one pass. Returns it, and what follows it.
 #[inline(always)]
 fn plain_field(bytes: &[u8]) -> Option<(Field<'_>, &[u8])> {
-    let (mut tag, mut digits) = (0, 0);
-    while let digit @ b'0'..=b'9' = *bytes.get(digits)?
-        && digits < 5
-    {
-        (tag, digits) = (tag * 10 + u32::from(digit - b'0'), digits + 1);
+    let (tag, rest) = plain_tag(bytes)?;
+    let (value, rest) = rest.split_at_checked(separator(rest)?)?;
+    let rest = rest.get(1..)?;
+    (tag != 0 && !value.is_empty()).then_some((Field { tag, value }, rest))
+}
+
+/// Returns the tag, and what follows its equals sign. A fixed number of bytes needs only one check of the length.
+#[inline(always)]
+fn plain_tag(bytes: &[u8]) -> Option<(u32, &[u8])> {
+    let mut tag = 0;
+    for (index, byte) in bytes.first_chunk::<6>()?.iter().enumerate() {
+        match byte {
+            b'0'..=b'9' => tag = tag * 10 + u32::from(byte - b'0'),
+            b'=' => return Some((tag, &bytes[index + 1..])),
+            _ => return None,
+        }
     }
-    let rest = bytes[digits..].strip_prefix(b"=").filter(|_| tag != 0)?;
-    let end = separator(rest).filter(|it| *it > 0)?;
-    Some((Field { tag, value: &rest[..end] }, &rest[end + 1..]))
+    None
 }
 
 /// Finds the first separator, eight bytes at a time.
@@ -89,49 +103,69 @@ fn separator(bytes: &[u8]) -> Option<usize> {
 
 impl<'a> Message<'a> {
     pub const fn of(fields: Vec<Field<'a>>) -> Message<'a> {
-        Message { fields, error: None, text: "", absent: 0, tag_max: u32::MAX }
+        Message {
+            fields,
+            error: None,
+            text: "",
+            starts: [0; SLOTS],
+            has_shared_slot: true,
+            tag_max: u32::MAX,
+        }
     }
 
     /// Splits a complete message, or only a body, into its fields.
     pub fn parse(bytes: &'a [u8]) -> Message<'a> {
-        let text = str::from_utf8(bytes).unwrap_or_default();
-        let mut message = Message { text, ..Message::of(Vec::with_capacity(FIELDS_EXPECTED)) };
+        let mut fields = Vec::with_capacity(FIELDS_EXPECTED);
+        let mut first_error = None;
         let mut rest = bytes;
         let mut may_be_data = false;
         while !rest.is_empty() {
             if !may_be_data && let Some((field, after)) = plain_field(rest) {
                 may_be_data = data_tag(field.tag).is_some();
-                message.fields.push(field);
+                fields.push(field);
                 rest = after;
                 continue;
             }
             let mut end = rest.iter().position(|it| *it == SOH).unwrap_or(rest.len());
-            match message.field(rest, &mut end) {
-                Ok(field) => message.fields.push(field),
-                Err(error) => drop(message.error.get_or_insert(error)),
+            match Message::field(fields.last(), rest, &mut end) {
+                Ok(field) => fields.push(field),
+                Err(error) => drop(first_error.get_or_insert(error)),
             }
-            may_be_data = message.fields.last().is_some_and(|last| data_tag(last.tag).is_some());
+            may_be_data = fields.last().is_some_and(|last| data_tag(last.tag).is_some());
             rest = rest.get(end + 1..).unwrap_or_default();
         }
-        message.absent = u64::MAX;
-        message.tag_max = 0;
-        for field in &message.fields {
-            message.absent &= !tag_bit(field.tag);
-            message.tag_max |= field.tag;
+        let mut starts = [u8::MAX; SLOTS];
+        let mut slots_used = 0u64;
+        let mut tag_max = 0;
+        for (index, field) in fields.iter().enumerate().rev() {
+            starts[slot(field.tag)] = u8::try_from(index).unwrap_or(u8::MAX);
+            slots_used |= 1 << slot(field.tag);
+            tag_max |= field.tag;
         }
-        message
+        Message {
+            has_shared_slot: fields.len() > slots_used.count_ones() as usize,
+            fields,
+            error: first_error,
+            text: simdutf8::basic::from_utf8(bytes).unwrap_or_default(),
+            starts,
+            tag_max,
+        }
     }
 
     /// Reads the field at the start of `rest`. `end` is the first separator; a data field moves it.
-    #[inline]
-    fn field(&self, rest: &'a [u8], end: &mut usize) -> Result<Field<'a>, Reject> {
+    #[cold]
+    fn field(
+        previous: Option<&Field<'a>>,
+        rest: &'a [u8],
+        end: &mut usize,
+    ) -> Result<Field<'a>, Reject> {
         let equals = rest[..*end].iter().position(|it| *it == b'=');
         let tag = equals.and_then(|at| u32::try_from(parse_number(&rest[..at])?).ok());
         let (Some(equals), Some(tag @ 1..)) = (equals, tag) else {
             let text = "A field does not begin with a tag number.".into();
             return Err(Reject { tag: None, reason: RejectReason::InvalidTagNumber, text });
         };
-        if let Some(length) = self.fields.last().filter(|it| data_tag(it.tag) == Some(tag)) {
+        if let Some(length) = previous.filter(|it| data_tag(it.tag) == Some(tag)) {
             let data_end = parse_number(length.value)
                 .and_then(|it| usize::try_from(it).ok()?.checked_add(equals + 1))
                 .filter(|it| rest.get(*it) == Some(&SOH));
@@ -148,17 +182,25 @@ impl<'a> Message<'a> {
     }
 
     /// Returns MsgType; empty if it is missing or not text.
+    #[inline]
     pub fn msg_type(&self) -> &'a str {
-        self.text(tag::MSG_TYPE).ok().flatten().unwrap_or("")
+        self.get(tag::MSG_TYPE).and_then(|value| self.as_text(value)).unwrap_or("")
     }
 
     /// Returns the first value of a tag.
     #[inline]
     pub fn get(&self, tag: u32) -> Option<&'a [u8]> {
-        if self.absent & tag_bit(tag) != 0 || !self.may_have_tags_from(tag) {
+        if !self.may_have_tags_from(tag) {
             return None;
         }
-        self.fields.iter().find(|it| it.tag == tag).map(|it| it.value)
+        let candidates = self.fields.get(usize::from(self.starts[slot(tag)])..)?;
+        candidates.iter().find(|field| field.tag == tag).map(|field| field.value)
+    }
+
+    /// Returns false only if no tag appears twice.
+    #[inline]
+    pub const fn may_repeat_tags(&self) -> bool {
+        self.has_shared_slot
     }
 
     /// Returns false only if all tags are lower than this one.

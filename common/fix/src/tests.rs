@@ -1,3 +1,4 @@
+use protocol::random::Random;
 use protocol::{Amount, Price, Stamp};
 
 use crate::frame::{self, FrameError};
@@ -110,5 +111,38 @@ fn times_are_read_with_any_precision() {
     for bad in ["20260230-12:00:00", "20260131-24:00:00", "20260131-12:00:00.", "99991231-00:00:00"]
     {
         assert_eq!(time::parse(bad.as_bytes()), None, "{bad}");
+    }
+}
+
+#[test]
+fn a_lookup_finds_the_first_field_of_its_tag_in_a_message_of_any_length() {
+    // Three of them share a slot, and so do two others.
+    const TAGS: [u32; 8] = [1, 65, 129, 11, 38, 102, 25_033, 99_999];
+    let mut random = Random::new(1);
+    for count in (0..12).cycle().take(600).chain([254, 255, 256, 257, 600]) {
+        // A long message has the other tags only at its end.
+        let tags = Vec::from_iter(
+            (0..count).map(|index| if index + 12 < count { 7 } else { random.pick(&TAGS) }),
+        );
+        let fields = tags.iter().enumerate().map(|(index, tag)| format!("{tag}={index}|"));
+        let text = bytes(&String::from_iter(fields));
+        let message = Message::parse(&text);
+        assert_eq!(message.error, None);
+        assert_eq!(Vec::from_iter(message.fields.iter().map(|field| field.tag)), tags);
+        for tag in TAGS {
+            let first = tags.iter().position(|own| *own == tag).map(|index| index as u64);
+            assert_eq!(message.number(tag), Ok(first), "{tag} in {tags:?}");
+            assert!(message.may_repeat_tags() || message.all(tag).count() <= 1, "{tags:?}");
+        }
+    }
+    assert!(!Message::parse(&message(|fields| _ = fields.text(11, "a"))).may_repeat_tags());
+}
+
+#[test]
+fn a_time_is_read_alike_whichever_was_written_before() {
+    for written in [Stamp(0), NOON, Stamp(NOON.0 + protocol::SECOND_NS)] {
+        time::write(written, Precision::Milliseconds, &mut Vec::new());
+        assert_eq!(time::parse(b"20260131-12:00:00.123456789"), Some(NOON));
+        assert_eq!(time::parse(b"20260131-12:00:00,123"), None);
     }
 }

@@ -18,9 +18,28 @@ pub enum Precision {
 const SECONDS_LENGTH: usize = 17;
 const DECIMALS_MAX: usize = 12;
 
+thread_local! {
+    /// The last second that was written, and its text. A request and its reports have several times, nearly always of one
+    /// second.
+    static LAST: Cell<(u64, [u8; SECONDS_LENGTH])> = const { Cell::new((0, *b"19700101-00:00:00")) };
+}
+
 /// Parses a time between 1970 and 2553. Decimals after the ninth are dropped.
 pub fn parse(text: &[u8]) -> Option<Stamp> {
     let (whole, fraction) = text.split_first_chunk::<SECONDS_LENGTH>()?;
+    let (last_seconds, last_text) = LAST.get();
+    let seconds = if *whole == last_text { last_seconds } else { parse_whole_seconds(whole)? };
+    let nanoseconds = match fraction {
+        [] => 0,
+        [b'.', digits @ ..] if digits.len() <= DECIMALS_MAX => {
+            parse_number(digits)? * 10u64.pow((DECIMALS_MAX - digits.len()) as u32) / 1_000
+        }
+        _ => return None,
+    };
+    seconds.checked_mul(SECOND_NS)?.checked_add(nanoseconds).map(Stamp)
+}
+
+fn parse_whole_seconds(whole: &[u8; SECONDS_LENGTH]) -> Option<u64> {
     if (whole[8], whole[11], whole[14]) != (b'-', b':', b':') {
         return None;
     }
@@ -31,23 +50,11 @@ pub fn parse(text: &[u8]) -> Option<Stamp> {
     if hour > 23 || minute > 59 || second > 60 {
         return None;
     }
-    let nanoseconds = match fraction {
-        [] => 0,
-        [b'.', digits @ ..] if digits.len() <= DECIMALS_MAX => {
-            parse_number(digits)? * 10u64.pow((DECIMALS_MAX - digits.len()) as u32) / 1_000
-        }
-        _ => return None,
-    };
-    let seconds = ((day * 24 + hour) * 60 + minute) * 60 + second;
-    seconds.checked_mul(SECOND_NS)?.checked_add(nanoseconds).map(Stamp)
+    Some(((day * 24 + hour) * 60 + minute) * 60 + second)
 }
 
 /// Appends a time.
 pub fn write(stamp: Stamp, precision: Precision, out: &mut Vec<u8>) {
-    thread_local! {
-        /// The last second that was written, and its text. A report has several times, nearly always of one second.
-        static LAST: Cell<(u64, [u8; SECONDS_LENGTH])> = const { Cell::new((0, *b"19700101-00:00:00")) };
-    }
     let (seconds, micros) = (stamp.0 / SECOND_NS, stamp.0 % SECOND_NS / 1_000);
     if LAST.get().0 != seconds {
         LAST.set((seconds, whole_seconds(seconds)));

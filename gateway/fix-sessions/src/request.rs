@@ -362,6 +362,9 @@ fn parse_quantity(text: Option<&Decimal<'_>>) -> Option<Quantity> {
 }
 
 fn check_repeats(message: &Message<'_>) -> Result<(), Reject> {
+    if !message.may_repeat_tags() {
+        return Ok(());
+    }
     let mut seen = 0u32;
     for field in &message.fields {
         let Some(index) = READ_TAGS.iter().position(|it| *it == field.tag) else { continue };
@@ -390,18 +393,29 @@ fn required_code(message: &Message<'_>, tag: u32, defined: &str) -> Result<u8, R
 const SIDES: &str = "123456789ABCDEFG";
 
 /// Reads a FIX float, which may begin or end with its point, in the form that REST reads.
+#[inline]
 fn decimal<'a>(message: &Message<'a>, tag: u32) -> Result<Option<Decimal<'a>>, Reject> {
     let Some(text) = message.text(tag)? else { return Ok(None) };
+    float(text).map(Some).ok_or_else(|| Reject::format(tag, "a decimal number"))
+}
+
+fn float(text: &str) -> Option<Decimal<'_>> {
     let unsigned = text.as_bytes().strip_prefix(b"-").unwrap_or(text.as_bytes());
-    let digits = unsigned.iter().filter(|byte| byte.is_ascii_digit()).count();
-    let points = unsigned.iter().filter(|byte| **byte == b'.').count();
-    if digits == 0 || points > 1 || digits + points != unsigned.len() {
-        return Err(Reject::format(tag, "a decimal number"));
+    let mut has_point = false;
+    for byte in unsigned {
+        match byte {
+            b'0'..=b'9' => {}
+            b'.' if !has_point => has_point = true,
+            _ => return None,
+        }
     }
-    Ok(Some(match text.starts_with('.') {
-        true => format!("0{text}").into(),
-        false => text.strip_suffix('.').unwrap_or(text).into(),
-    }))
+    if unsigned.len() == usize::from(has_point) {
+        return None;
+    }
+    if text.starts_with('.') {
+        return Some(format!("0{text}").into());
+    }
+    Some(text.strip_suffix('.').unwrap_or(text).into())
 }
 
 /// Like [`decimal`], for a field that some engines send as 0 when they mean none.

@@ -271,13 +271,9 @@ impl Session {
             tag::SENDING_TIME,
             tag::TARGET_COMP_ID,
         ];
-        let mut counts = [0u32; 5];
-        for field in &message.fields {
-            if let Some(index) = once.iter().position(|tag| *tag == field.tag) {
-                counts[index] += 1;
-            }
-        }
-        if let Some((tag, _)) = once.into_iter().zip(counts).find(|(_, count)| *count > 1) {
+        if message.may_repeat_tags()
+            && let Some(tag) = once.into_iter().find(|tag| message.all(*tag).count() > 1)
+        {
             return Err(Reject::new(
                 tag,
                 RejectReason::TagAppearsMoreThanOnce,

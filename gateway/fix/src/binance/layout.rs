@@ -105,6 +105,5 @@ fn misplaced(tag: u32) -> Reject {
 
 /// Whether this is an id of 1 to `length_max` letters, digits, `-` and `_`.
 pub(crate) fn is_id(value: &[u8], length_max: usize) -> bool {
-    (1..=length_max).contains(&value.len())
-        && value.iter().all(|it| it.is_ascii_alphanumeric() || matches!(it, b'-' | b'_'))
+    (1..=length_max).contains(&value.len()) && accounts::ids::has_spot_characters(value)
 }
