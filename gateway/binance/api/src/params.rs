@@ -9,7 +9,7 @@ use std::fmt;
 use gateway_core::error::ApiError;
 use gateway_core::state::limits::LimitScope;
 use gateway_core::wire::QUOTE_SUBSTITUTE;
-use gateway_core::wire::http::decode;
+use gateway_core::wire::http::{decode, has_escapes, split_parameters};
 use json_scan::{JsonScanner, ParseError};
 use protocol::{Price, Quantity};
 use serde::Deserialize;
@@ -90,9 +90,14 @@ impl<'a> Params<'a> {
         let mut params = Params::with_capacity(16);
         for part in [query, body] {
             let from = params.entries.len();
-            for pair in part.split('&').filter(|pair| !pair.is_empty()) {
-                let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
-                if let Err(earlier) = params.push(decode(name)?, decode(value)?, false)
+            let is_encoded = has_escapes(part);
+            let decoded = |text| if is_encoded { decode(text) } else { Ok(Cow::Borrowed(text)) };
+            for pair in split_parameters(part).filter(|pair| !pair.is_empty()) {
+                let (name, value) = match pair.bytes().position(|byte| byte == b'=') {
+                    Some(equals) => (&pair[..equals], &pair[equals + 1..]),
+                    None => (pair, ""),
+                };
+                if let Err(earlier) = params.push(decoded(name)?, decoded(value)?, false)
                     && earlier >= from
                 {
                     return Err(ApiError::new(-1101, DUPLICATE));

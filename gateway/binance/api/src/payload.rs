@@ -1,6 +1,6 @@
 //! The signature payload of a request (rest-api.md and web-socket-api.md, "SIGNED").
 
-use gateway_core::wire::http::percent_decode;
+use gateway_core::wire::http::{percent_decode, split_parameters};
 
 #[cfg(test)]
 mod tests;
@@ -27,7 +27,7 @@ pub fn payload_of_rest(query: &str, body: &str) -> Option<(String, String)> {
 fn push_without_signature<'a>(payload: &mut String, text: &'a str) -> Option<&'a str> {
     let mut signature = None;
     let mut is_first = true;
-    for parameter in text.split('&') {
+    for parameter in split_parameters(text) {
         if let Some(value) =
             parameter.strip_prefix(SIGNATURE).and_then(|rest| rest.strip_prefix('='))
         {

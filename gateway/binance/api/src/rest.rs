@@ -4,7 +4,7 @@
 use std::time::Instant as Moment;
 
 use axum::extract::Request as HttpRequest;
-use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
+use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use gateway_core::Gateway;
 use gateway_core::error::ApiError;
@@ -33,8 +33,8 @@ use crate::rate_limit_key::over_the_limit;
 use crate::reply::{ApiResponse, Reply, RestResponse, SBE_RESULT};
 use crate::request::{Dispatch, Request};
 
-pub const KEY_HEADER: &str = "x-mbx-apikey";
-const TIME_UNIT_HEADER: &str = "x-mbx-time-unit";
+pub const KEY_HEADER: HeaderName = HeaderName::from_static("x-mbx-apikey");
+const TIME_UNIT_HEADER: HeaderName = HeaderName::from_static("x-mbx-time-unit");
 /// The maximum number of characters of an unknown path that are echoed.
 const PATH_SHOWN_MAX: usize = 200;
 

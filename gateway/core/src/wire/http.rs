@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use axum::body::{Body, HttpBody};
 use axum::http::header::{CONTENT_TYPE, RETRY_AFTER};
-use axum::http::{HeaderName, HeaderValue, StatusCode};
+use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
 use axum::response::{IntoResponse, Response};
 use futures_util::StreamExt;
 use protocol::hex;
@@ -14,6 +14,8 @@ use super::fairness::{Fairness, Fault};
 use crate::error::ApiError;
 
 const JSON: &str = "application/json;charset=UTF-8";
+/// The content type, the rate limits and CORS. Room for them saves growing the map twice.
+const USUAL_HEADERS: usize = 12;
 /// This much of an oversized body is read and discarded before the request is rejected.
 const DISCARDED_BYTES_MAX: usize = 1024 * 1024;
 
@@ -30,18 +32,30 @@ pub async fn read_full_body(
     Ok(body)
 }
 
+/// Splits a query or a form at each `&`. For short pieces, `str::split` takes three times as long.
+pub fn split_parameters(text: &str) -> impl Iterator<Item = &str> {
+    let mut start = 0;
+    let ends = memchr::memchr_iter(b'&', text.as_bytes()).chain([text.len()]);
+    ends.map(move |end| &text[std::mem::replace(&mut start, end + 1)..end])
+}
+
+/// Whether [`decode`] may change this text, or a part of it.
+pub fn has_escapes(text: &str) -> bool {
+    memchr::memchr2(b'%', b'+', text.as_bytes()).is_some()
+}
+
 /// Percent-decodes a name or value; `+` is a space.
 pub fn decode(text: &str) -> Result<Cow<'_, str>, ApiError> {
     percent_decode(text, b' ')
         .ok_or_else(|| ApiError::new(-1100, "Illegal characters found in a parameter."))
 }
 
-/// Strict percent-decoding, in which `+` becomes `plus`. Allocates only if the text changes.
+/// Strict percent-decoding, in which `+` becomes `plus`. Allocates only if the text has `%` or `+`.
 ///
 /// `None`: a `%` is not followed by two hex digits, or the result is not UTF-8.
 #[inline]
 pub fn percent_decode(text: &str, plus: u8) -> Option<Cow<'_, str>> {
-    if !text.bytes().any(|byte| byte == b'%' || byte == b'+' && plus != b'+') {
+    if !has_escapes(text) {
         return Some(Cow::Borrowed(text));
     }
     let (mut bytes, mut rest) = (Vec::with_capacity(text.len()), text.as_bytes());
@@ -114,6 +128,7 @@ pub fn error_response(status: StatusCode, error: &ApiError) -> Response {
 pub fn json(status: StatusCode, body: String) -> Response {
     let mut response = Response::new(Body::from(body));
     *response.status_mut() = status;
+    *response.headers_mut() = HeaderMap::with_capacity(USUAL_HEADERS);
     response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(JSON));
     response
 }
