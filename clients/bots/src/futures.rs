@@ -28,6 +28,9 @@ const BANDS_PPM: [u64; 12] =
 const MILLION: u128 = 1_000_000;
 /// The taker tends to reduce its position, and always does so beyond this many usual quantities.
 const TAKER_POSITION_MAX: i128 = 100;
+/// How far from the mark the taker trades. After a jump the maker has no quotes for a moment, and a market order would
+/// fill a user's distant order.
+const TAKER_REACH_PPM: u128 = 3_000;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Role {
@@ -223,8 +226,13 @@ impl FuturesBot<'_> {
         let buy_percent = (50 - 50 * book.position / limit).clamp(0, 100) as u64;
         let side = if self.random.chance(buy_percent, 100) { Side::Buy } else { Side::Sell };
         let quantity = book.symbol.share(book.mark, self.random.between(10, 120));
-        let order =
-            json!({ "side": side.as_str(), "type": "MARKET", "quantity": quantity.to_string() });
+        let reach = u128::from(book.mark.0) * TAKER_REACH_PPM / MILLION;
+        let reach = Price(reach as u64).max(book.symbol.tick);
+        let price = book.symbol.away(side.opposite(), book.mark, reach);
+        let order = json!({
+            "side": side.as_str(), "type": "LIMIT", "timeInForce": "IOC", "price": price.to_string(),
+            "quantity": quantity.to_string(),
+        });
         book.call(connection, "order.place", order).await.map(drop)
     }
 }

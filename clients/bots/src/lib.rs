@@ -101,6 +101,8 @@ pub async fn run(
     maker.opened = options.opened.clone();
     noise.polls_touches = true;
     taker.polls_touches = true;
+    noise.state.fair_prices = Some(options.fair_prices.clone());
+    taker.state.fair_prices = Some(options.fair_prices.clone());
     let trading = async {
         tokio::join!(
             run_bot(&mut maker, nodes(0), &report),

@@ -54,7 +54,9 @@ impl Noise {
             price,
             quantity: symbol.share(price, percent),
         };
-        let is_good = !state.crosses_own(instrument, side, price) && state.can_afford(&new);
+        let is_good = !state.crosses_own(instrument, side, price)
+            && state.can_afford(&new)
+            && !state.is_bad_price(instrument, side, price);
         is_good.then_some(Intent::Place(new))
     }
 

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use protocol::{Amount, OrderKind, OrderStatus, Price, Quantity, Side, TimeInForce, notional};
 
 use super::market::BotSymbol;
+use super::options::FairPrices;
 
 /// An action that a bot wants to take. Instruments are identified by their index in the list, and orders by
 /// the number in their client order id.
@@ -88,6 +89,10 @@ const DRIFT_PART: i128 = 4;
 /// An order is placed only if the free balance is at least this multiple of what it needs.
 const FUNDS_FACTOR: i128 = 2;
 
+/// A bot pays at most the fair price divided by this, and this many levels, more than that price.
+const CONCESSION_PARTS: u64 = 400;
+const CONCESSION_LEVELS: u64 = 15;
+
 #[derive(Default)]
 pub(super) struct BotState {
     pub(super) symbols: Vec<BotSymbol>,
@@ -100,6 +105,8 @@ pub(super) struct BotState {
     pub(super) touches: Vec<Option<Touch>>,
     /// By instrument: whether the bot may act on it in this tick.
     pub(super) is_due: Vec<bool>,
+    /// Only the bots that take their prices from the book have them.
+    pub(super) fair_prices: Option<FairPrices>,
     next_number: u64,
 }
 
@@ -130,6 +137,21 @@ impl BotState {
             Side::Buy => price >= own.order.price,
             Side::Sell => price <= own.order.price,
         })
+    }
+
+    /// Whether a trade at this price is far worse than the fair one. After a jump, the maker has left a side for a moment,
+    /// and its best price may be a user's distant order, which no real market would fill.
+    pub(super) fn is_bad_price(&self, instrument: usize, side: Side, price: Price) -> bool {
+        let symbol = &self.symbols[instrument];
+        let Some(fair) = self.fair_prices.as_ref().and_then(|prices| prices(&symbol.symbol)) else {
+            return false;
+        };
+        let concession = match side {
+            Side::Buy => price.0.saturating_sub(fair.0),
+            Side::Sell => fair.0.saturating_sub(price.0),
+        };
+        let of_levels = symbol.gap().0.saturating_mul(CONCESSION_LEVELS);
+        concession > of_levels.saturating_add(fair.0 / CONCESSION_PARTS)
     }
 
     /// Enough free balance for an order, with some to spare.

@@ -49,7 +49,9 @@ impl Trader for Taker {
         let quantity = symbol.share(price.min(best), percent);
         let time_in_force = TimeInForce::Ioc;
         let new = NewOrder { instrument, side, kind, time_in_force, price, quantity };
-        let is_good = state.own(instrument, side).count() < PENDING_MAX && state.can_afford(&new);
+        let is_good = state.own(instrument, side).count() < PENDING_MAX
+            && state.can_afford(&new)
+            && !state.is_bad_price(instrument, side, best);
         is_good.then_some(Intent::Place(new))
     }
 }

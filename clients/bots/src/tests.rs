@@ -252,6 +252,32 @@ fn without_funds_nothing_is_placed() {
 }
 
 #[test]
+fn no_bot_trades_with_a_distant_order_that_the_maker_has_left_alone() {
+    fn sides(trader: &mut impl Trader, [bid, ask]: [&str; 2]) -> [bool; 2] {
+        let price = |text| protocol::Price::parse(text).unwrap();
+        let mut state = venue(1).state;
+        state.fair_prices = Some(Arc::new(move |_| Some(price("61200"))));
+        state.set_touch("BTCUSDT", price(bid), price(ask));
+        let mut has_sent = [false; 2];
+        for _ in 0..2_000 {
+            let Some(Intent::Place(new)) = trader.decide(&state) else { continue };
+            match new.side {
+                Side::Buy => assert!(new.price < price("61500"), "{new:?}"),
+                Side::Sell => assert!(new.price > price("60900"), "{new:?}"),
+            }
+            has_sent[usize::from(new.side == Side::Sell)] = true;
+        }
+        has_sent
+    }
+    assert_eq!(sides(&mut Taker::new(1), ["61199", "61201"]), [true, true]);
+    assert_eq!(sides(&mut Taker::new(1), ["55000", "61201"]), [true, false]);
+    assert_eq!(sides(&mut Taker::new(1), ["61199", "68000"]), [false, true]);
+    for touch in [["61199", "61201"], ["55000", "61201"], ["61199", "68000"]] {
+        assert_eq!(sides(&mut Noise::new(1), touch), [true, true]);
+    }
+}
+
+#[test]
 fn a_taker_sends_market_and_immediate_limit_orders() {
     let log = trade(2, &mut Taker::new(2));
     let kinds = log.iter().filter_map(|intent| match intent {
