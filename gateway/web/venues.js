@@ -190,7 +190,7 @@ async function poll() {
   // Nothing changes in a paused recording, whose rate limits are not reset either.
   const [asked, now] = [symbol, `${symbol} ${S.state?.sequence}`];
   const isFrozen = () => S.isFrozen && polledAt !== '';
-  if (!S.isLive || !size(list)[0] || isFrozen() || (S.state?.clock && now === polledAt)) return;
+  if (!S.isLive || !asked || !size(list)[0] || isFrozen() || (S.state?.clock && now === polledAt)) return;
   try {
     const all = /** @type {Source[]} */ ((await get('/feed/v1/status')).sources);
     const [own, others] = [await ownBook(), all.filter((it) => it.symbol === asked)];
@@ -222,7 +222,7 @@ async function poll() {
     draw(drawVenues);
   } catch (error) {
     // The connection status shows any other failure.
-    if (!(error instanceof ApiError) || !symbol || asked !== symbol) return;
+    if (!(error instanceof ApiError) || asked !== symbol) return;
     set(status, `The order books are not available: ${error.message}`);
     status.hidden = false;
   }
