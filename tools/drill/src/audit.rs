@@ -57,7 +57,8 @@ pub(super) fn read_orders(
 
 #[derive(Debug, Default)]
 struct Audit {
-    accounts: BTreeSet<AccountId>,
+    /// An order names its account by its place here, because on a user's cluster each run has new accounts.
+    accounts: Vec<AccountId>,
     symbols: BTreeMap<InstrumentId, String>,
     orders: Orders,
     missing: BTreeSet<OrderIdentity>,
@@ -102,13 +103,13 @@ impl Audit {
     fn accept(&mut self, id: OrderId, request: &OrderRequest) {
         let client_id = request.client_order_id.as_str();
         self.missing.remove(&OrderIdentity { id: id.0, client_id: client_id.to_owned() });
-        if !self.accounts.contains(&request.account) {
+        let Some(place) = self.accounts.iter().position(|id| *id == request.account) else {
             return;
-        }
+        };
         let is_limit = matches!(request.kind, OrderKind::Limit | OrderKind::LimitMaker);
         let order = Order {
             id: id.0,
-            account: request.account.0.into(),
+            account: place as u64,
             symbol: self.symbols.get(&request.instrument).cloned().unwrap_or_default(),
             client_id: client_id.to_owned(),
             is_buy: request.side == Side::Buy,
@@ -156,6 +157,19 @@ mod tests {
         assert_eq!(audit.missing, lost);
     }
 
+    #[test]
+    fn the_orders_of_runs_with_different_accounts_can_be_compared() {
+        let places = |[first, second]: [u32; 2]| {
+            let accounts = vec![AccountId(first), AccountId(second)];
+            let mut audit = Audit { accounts, ..Audit::default() };
+            audit.observe(&accepted(second, 1, "a"));
+            audit.observe(&accepted(first, 2, "b"));
+            Vec::from_iter(audit.orders.values().map(|order| order.account))
+        };
+        assert_eq!(places([13, 14]), [1, 0]);
+        assert_eq!(places([15, 16]), [1, 0]);
+    }
+
     fn at(ms: u64) -> Event {
         let stamp_ns = ms * 1_000_000;
         let (origin, stamp) = (Envelope::INTERNAL.origin, Stamp(stamp_ns));
@@ -166,7 +180,7 @@ mod tests {
     #[test]
     fn an_audit_has_the_orders_of_the_bots_accounts_with_their_times() {
         let mut audit = Audit {
-            accounts: BTreeSet::from([AccountId(1)]),
+            accounts: vec![AccountId(1)],
             missing: BTreeSet::from([identity(1, "a"), identity(2, "a"), identity(5, "c")]),
             ..Audit::default()
         };
