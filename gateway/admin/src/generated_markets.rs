@@ -40,7 +40,7 @@ pub(crate) async fn play(gateway: Arc<Gateway>) {
     gateway.shared.missed_prices.get_or_init(|| {
         Box::new(move |instrument, now| {
             let missed =
-                progress.lock().get_mut(&instrument).and_then(|known| known.take_missed(now));
+                progress.lock().get_mut(&instrument).and_then(|known| known.take_missed(now()));
             missed.map_or(Vec::new(), |(path, seconds)| trades(instrument, &path, seconds))
         })
     });

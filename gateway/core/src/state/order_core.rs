@@ -171,7 +171,7 @@ impl OrderCore {
         if let Some(missed_prices) = shared.missed_prices.get()
             && let Some(instrument) = command.places_order_on()
         {
-            for mut prices in missed_prices(instrument, self.state.now()) {
+            for mut prices in missed_prices(instrument, &|| self.state.now()) {
                 *prices.envelope_mut() =
                     protocol::Envelope { deadline: self.state.own_deadline(), ..NO_REQUEST };
                 self.link.send(&mut prices).map_err(|RingFull| Failure::Busy)?;
@@ -342,7 +342,7 @@ impl OrderCore {
         if self.state.shared.host.node.is_leaderless() {
             self.time_out(Duration::ZERO);
         }
-        if self.sweep.run(&self.state.shared, &self.apis, &self.state, self.state.now()) {
+        if self.sweep.run(&self.state.shared, &self.apis, &self.state, || self.state.now()) {
             self.upgrade_rules();
             self.time_out(RESPONSE_TIMEOUT);
         }

@@ -21,8 +21,9 @@ use crate::options::{Options, Time};
 use crate::request_log::RequestLog;
 use crate::secret_filter::SECRETS;
 
-/// Returns the commands that bring an instrument's generated prices up to this time.
-type MissedPrices = Box<dyn Fn(InstrumentId, Stamp) -> Vec<Command> + Send + Sync>;
+/// Returns the commands that bring an instrument's generated prices up to date. It reads the time only if there are such
+/// prices.
+type MissedPrices = Box<dyn Fn(InstrumentId, &dyn Fn() -> Stamp) -> Vec<Command> + Send + Sync>;
 
 pub struct SharedState {
     pub options: Options,

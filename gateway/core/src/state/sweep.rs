@@ -14,14 +14,14 @@ pub(super) struct Sweep {
 }
 
 impl Sweep {
-    /// Once a second, lets the APIs clean up, and ends their streams if the node is not current. `time` is the
-    /// exchange's time. Returns whether a second has passed.
+    /// Once a second, lets the APIs clean up, and ends their streams if the node is not current. `time`
+    /// returns the exchange's time. Returns whether a second has passed.
     pub(super) fn run<S: 'static>(
         &mut self,
         shared: &SharedState,
         apis: &Apis<S>,
         state: &S,
-        time: Stamp,
+        time: impl FnOnce() -> Stamp,
     ) -> bool {
         let now = shared.system_time();
         // The clock may have been set back, too.
@@ -33,6 +33,7 @@ impl Sweep {
         // A node that was only paused catches up at once, and its streams miss nothing.
         let was_stale = std::mem::replace(&mut self.was_stale, staleness.is_some());
         if let Some(staleness) = staleness {
+            let time = time();
             for mut api in apis.each() {
                 if was_stale {
                     api.end_user_streams(time, staleness.close());

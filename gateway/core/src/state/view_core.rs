@@ -304,7 +304,7 @@ impl ViewCore {
     /// Must be called at least once a second.
     pub fn sweep(&mut self) {
         let now = self.now();
-        if !self.sweep.run(&self.shared, &self.apis, &self.views, now) {
+        if !self.sweep.run(&self.shared, &self.apis, &self.views, || now) {
             return;
         }
         history_files::begin_round();
