@@ -1,6 +1,7 @@
 //! The fields of a received message.
 
 use protocol::Stamp;
+use wide::u8x16;
 
 use crate::{Reject, RejectReason, SOH, parse_number, tag, time};
 
@@ -18,7 +19,9 @@ pub struct Message<'a> {
     /// The first malformed field. It is not in `fields`, but those after it are, so that a Reject can name the
     /// message.
     pub error: Option<Reject>,
-    /// The parsed bytes if they are UTF-8, else empty. One check of all costs less than one of each value.
+    /// Empty unless the fields were parsed.
+    bytes: &'a [u8],
+    /// The same if they are UTF-8, else empty. One check of all costs less than one of each value.
     text: &'a str,
     /// For each [`slot`]: no field before this index has a tag of that slot.
     starts: [u8; SLOTS],
@@ -26,6 +29,8 @@ pub struct Message<'a> {
     has_shared_slot: bool,
     /// No tag is above this. The tags of a usual order are low, and a high one may share its slot with one of them.
     tag_max: u32,
+    /// The fields were parsed, and each has ended at the first separator.
+    is_plain: bool,
 }
 
 /// The private fields only speed up reading, so they do not count.
@@ -62,43 +67,41 @@ const fn data_tag(length_tag: u32) -> Option<u32> {
     }
 }
 
-/// Reads a well-formed field with a tag of up to five digits, in one pass. Returns it, and what follows it.
+/// Reads a well-formed field, without its separator, whose tag has up to five digits.
 #[inline(always)]
-fn plain_field(bytes: &[u8]) -> Option<(Field<'_>, &[u8])> {
-    let (tag, rest) = plain_tag(bytes)?;
-    let (value, rest) = rest.split_at_checked(separator(rest)?)?;
-    let rest = rest.get(1..)?;
-    (tag != 0 && !value.is_empty()).then_some((Field { tag, value }, rest))
+fn plain_field(bytes: &[u8]) -> Option<Field<'_>> {
+    let (tag, value) = match bytes {
+        [a, b, b'=', value @ ..] => (plain_tag([a, b])?, value),
+        [a, b, c, b'=', value @ ..] => (plain_tag([a, b, c])?, value),
+        [a, b'=', value @ ..] => (plain_tag([a])?, value),
+        [a, b, c, d, b'=', value @ ..] => (plain_tag([a, b, c, d])?, value),
+        [a, b, c, d, e, b'=', value @ ..] => (plain_tag([a, b, c, d, e])?, value),
+        _ => return None,
+    };
+    (tag != 0 && !value.is_empty()).then_some(Field { tag, value })
 }
 
-/// Returns the tag, and what follows its equals sign. A fixed number of bytes needs only one check of the length.
 #[inline(always)]
-fn plain_tag(bytes: &[u8]) -> Option<(u32, &[u8])> {
-    let mut tag = 0;
-    for (index, byte) in bytes.first_chunk::<6>()?.iter().enumerate() {
-        match byte {
-            b'0'..=b'9' => tag = tag * 10 + u32::from(byte - b'0'),
-            b'=' => return Some((tag, &bytes[index + 1..])),
-            _ => return None,
-        }
-    }
-    None
+fn plain_tag<const N: usize>(digits: [&u8; N]) -> Option<u32> {
+    digits.into_iter().try_fold(0, |tag, byte| {
+        let digit = u32::from(*byte).wrapping_sub(b'0'.into());
+        (digit < 10).then(|| 10 * tag + digit)
+    })
 }
 
-/// Finds the first separator, eight bytes at a time.
-#[inline]
-fn separator(bytes: &[u8]) -> Option<usize> {
-    const ONES: u64 = u64::from_le_bytes([1; 8]);
-    let (words, rest) = bytes.as_chunks::<8>();
-    for (at, word) in words.iter().enumerate() {
-        // A separator becomes 0, and the lowest 0 is the lowest byte that the subtraction gives a new top bit.
-        let word = u64::from_le_bytes(*word) ^ (ONES * u64::from(SOH));
-        let zeros = word.wrapping_sub(ONES) & !word & (ONES << 7);
-        if zeros != 0 {
-            return Some(8 * at + zeros.trailing_zeros() as usize / 8);
-        }
-    }
-    rest.iter().position(|it| *it == SOH).map(|at| 8 * words.len() + at)
+/// Separators are searched in this many bytes at once.
+const BLOCK_BYTES: usize = 64;
+
+/// Returns a bit for each separator among at most [`BLOCK_BYTES`].
+#[inline(always)]
+fn separators(bytes: &[u8]) -> u64 {
+    let mut padded = [0; BLOCK_BYTES];
+    let block = bytes.first_chunk().unwrap_or_else(|| {
+        padded[..bytes.len()].copy_from_slice(bytes);
+        &padded
+    });
+    let marks = |part: &[u8; 16]| u8x16::from(*part).simd_eq(u8x16::splat(SOH)).to_bitmask();
+    block.as_chunks().0.iter().rfold(0, |all, part| all << 16 | u64::from(marks(part)))
 }
 
 impl<'a> Message<'a> {
@@ -106,50 +109,56 @@ impl<'a> Message<'a> {
         Message {
             fields,
             error: None,
+            bytes: &[],
             text: "",
             starts: [0; SLOTS],
             has_shared_slot: true,
             tag_max: u32::MAX,
+            is_plain: false,
         }
     }
 
     /// Splits a complete message, or only a body, into its fields.
     pub fn parse(bytes: &'a [u8]) -> Message<'a> {
         let mut fields = Vec::with_capacity(FIELDS_EXPECTED);
-        let mut first_error = None;
-        let mut rest = bytes;
-        let mut may_be_data = false;
-        while !rest.is_empty() {
-            if !may_be_data && let Some((field, after)) = plain_field(rest) {
-                may_be_data = data_tag(field.tag).is_some();
+        let mut error = None;
+        let mut is_plain = true;
+        let mut start = 0;
+        // Nearly all messages have only plain fields. From the first other one on, the rest is read byte by byte.
+        'blocks: for (number, block) in bytes.chunks(BLOCK_BYTES).enumerate() {
+            let mut ends = separators(block);
+            while ends != 0 {
+                let end = number * BLOCK_BYTES + ends.trailing_zeros() as usize;
+                ends &= ends - 1;
+                let field = plain_field(&bytes[start..end]);
+                let Some(field) = field.filter(|field| data_tag(field.tag).is_none()) else {
+                    break 'blocks;
+                };
                 fields.push(field);
-                rest = after;
-                continue;
+                start = end + 1;
             }
-            let mut end = rest.iter().position(|it| *it == SOH).unwrap_or(rest.len());
+        }
+        while let Some(rest @ [_, ..]) = bytes.get(start..) {
+            is_plain = false;
+            let mut end = rest.iter().position(|byte| *byte == SOH).unwrap_or(rest.len());
             match Message::field(fields.last(), rest, &mut end) {
                 Ok(field) => fields.push(field),
-                Err(error) => drop(first_error.get_or_insert(error)),
+                Err(reject) => drop(error.get_or_insert(reject)),
             }
-            may_be_data = fields.last().is_some_and(|last| data_tag(last.tag).is_some());
-            rest = rest.get(end + 1..).unwrap_or_default();
+            start += end + 1;
         }
         let mut starts = [u8::MAX; SLOTS];
-        let mut slots_used = 0u64;
+        let mut has_shared_slot = false;
         let mut tag_max = 0;
-        for (index, field) in fields.iter().enumerate().rev() {
-            starts[slot(field.tag)] = u8::try_from(index).unwrap_or(u8::MAX);
-            slots_used |= 1 << slot(field.tag);
+        for (index, field) in fields.iter().enumerate() {
+            match &mut starts[slot(field.tag)] {
+                first @ &mut u8::MAX => *first = u8::try_from(index).unwrap_or(u8::MAX),
+                _ => has_shared_slot = true,
+            }
             tag_max |= field.tag;
         }
-        Message {
-            has_shared_slot: fields.len() > slots_used.count_ones() as usize,
-            fields,
-            error: first_error,
-            text: simdutf8::basic::from_utf8(bytes).unwrap_or_default(),
-            starts,
-            tag_max,
-        }
+        let text = simdutf8::basic::from_utf8(bytes).unwrap_or_default();
+        Message { fields, error, bytes, text, starts, has_shared_slot, tag_max, is_plain }
     }
 
     /// Reads the field at the start of `rest`. `end` is the first separator; a data field moves it.
@@ -190,11 +199,19 @@ impl<'a> Message<'a> {
     /// Returns the first value of a tag.
     #[inline]
     pub fn get(&self, tag: u32) -> Option<&'a [u8]> {
-        if !self.may_have_tags_from(tag) {
-            return None;
-        }
-        let candidates = self.fields.get(usize::from(self.starts[slot(tag)])..)?;
-        candidates.iter().find(|field| field.tag == tag).map(|field| field.value)
+        if self.may_have_tags_from(tag) { self.all(tag).next() } else { None }
+    }
+
+    /// Returns the bytes that were parsed. They are empty for a message that was made of fields.
+    #[inline]
+    pub const fn bytes(&self) -> &'a [u8] {
+        self.bytes
+    }
+
+    /// Returns true only if all values are printable ASCII. It is quicker than a check of each.
+    pub fn is_known_as_printable(&self) -> bool {
+        let is_allowed = |byte: &u8| (b' '..=b'~').contains(byte) | (*byte == SOH);
+        self.is_plain && self.bytes.iter().fold(true, |all, byte| all & is_allowed(byte))
     }
 
     /// Returns false only if no tag appears twice.
@@ -210,8 +227,10 @@ impl<'a> Message<'a> {
     }
 
     /// Returns every value of a tag.
+    #[inline]
     pub fn all(&self, tag: u32) -> impl Iterator<Item = &'a [u8]> {
-        self.fields.iter().filter(move |it| it.tag == tag).map(|it| it.value)
+        let candidates = self.fields.get(usize::from(self.starts[slot(tag)])..).unwrap_or_default();
+        candidates.iter().filter(move |field| field.tag == tag).map(|field| field.value)
     }
 
     #[inline]
@@ -219,8 +238,9 @@ impl<'a> Message<'a> {
         self.read(tag, "UTF-8 text", |value| self.as_text(value))
     }
 
+    /// Returns a value as text, if it is UTF-8. That takes no new check for a value of this message.
     #[inline]
-    fn as_text(&self, value: &'a [u8]) -> Option<&'a str> {
+    pub fn as_text(&self, value: &'a [u8]) -> Option<&'a str> {
         let start = value.as_ptr().addr().wrapping_sub(self.text.as_ptr().addr());
         let checked = self.text.get(start..start.wrapping_add(value.len()));
         checked.or_else(|| str::from_utf8(value).ok())

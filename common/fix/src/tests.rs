@@ -1,5 +1,5 @@
 use protocol::random::Random;
-use protocol::{Amount, Price, Stamp};
+use protocol::{Amount, Price, Stamp, Text};
 
 use crate::frame::{self, FrameError};
 use crate::time::{self, Precision};
@@ -10,8 +10,8 @@ const NOON: Stamp = Stamp(1_769_860_800_123_456_789);
 fn message(body: impl FnOnce(&mut Fields<'_>)) -> Vec<u8> {
     let header = Header {
         msg_type: "D",
-        sender_comp_id: "BOT",
-        target_comp_id: "SPOT",
+        sender_comp_id: b"BOT",
+        target_comp_id: b"SPOT",
         msg_seq_num: 7,
         sending_time: NOON,
         precision: Precision::Milliseconds,
@@ -136,6 +136,48 @@ fn a_lookup_finds_the_first_field_of_its_tag_in_a_message_of_any_length() {
         }
     }
     assert!(!Message::parse(&message(|fields| _ = fields.text(11, "a"))).may_repeat_tags());
+}
+
+#[test]
+fn fields_are_read_alike_wherever_a_block_of_the_search_ends() {
+    for padding in 1..200 {
+        let filler = "x".repeat(padding);
+        let expected =
+            [(1, &*filler), (25, "="), (300, "a=b"), (4_000, "1"), (50_000, "z"), (600_000, "y")];
+        let text = String::from_iter(expected.map(|(tag, value)| format!("{tag}={value}|")));
+        for text in [&text, text.trim_end_matches('|')] {
+            let text = bytes(text);
+            let message = Message::parse(&text);
+            let fields =
+                Vec::from_iter(message.fields.iter().map(|field| (field.tag, field.value)));
+            assert_eq!(fields, expected.map(|(tag, value)| (tag, value.as_bytes())));
+            assert_eq!(message.error, None);
+        }
+    }
+}
+
+#[test]
+fn a_separator_in_a_data_field_is_not_printable() {
+    let is_printable = |text| Message::parse(&bytes(text)).is_known_as_printable();
+    assert!(is_printable("58= ~|11=a|"));
+    for text in ["58=\t|", "58=\x7f|", "58=ä|", "95=3|96=a|b|"] {
+        assert!(!is_printable(text), "{text}");
+    }
+}
+
+#[test]
+fn tags_and_numbers_of_any_length_are_written_as_by_format() {
+    let powers = (0..20).map(|exponent| 10u64.pow(exponent));
+    for number in powers.flat_map(|power| [power - 1, power]).chain([u64::MAX]) {
+        let tag = u32::try_from(number).unwrap_or(u32::MAX);
+        let name = Text::<8>::new("a\x01b").unwrap();
+        let mut out = Vec::new();
+        Fields(&mut out).number(tag, number).number(tag, -7).inline_text(tag, &name).text(tag, "c");
+        Fields(&mut out).decimal(tag, Price(number)).inline_text(tag, &Text::<8>::EMPTY);
+        let price = Price(number);
+        let expected = format!("{tag}={number}|{tag}=-7|{tag}=a b|{tag}=c|{tag}={price}|");
+        assert_eq!(shown(&out), expected);
+    }
 }
 
 #[test]

@@ -55,17 +55,25 @@ fn parse_whole_seconds(whole: &[u8; SECONDS_LENGTH]) -> Option<u64> {
 
 /// Appends a time.
 pub fn write(stamp: Stamp, precision: Precision, out: &mut Vec<u8>) {
-    let (seconds, micros) = (stamp.0 / SECOND_NS, stamp.0 % SECOND_NS / 1_000);
+    let mut text = digits::Buffer::default();
+    let length = put(stamp, precision, &mut text);
+    out.extend_from_slice(&text[..length]);
+}
+
+/// Writes a time at the start of the buffer, and returns its length.
+pub(crate) fn put(stamp: Stamp, precision: Precision, text: &mut digits::Buffer) -> usize {
+    let seconds = stamp.0 / SECOND_NS;
     if LAST.get().0 != seconds {
         LAST.set((seconds, whole_seconds(seconds)));
     }
-    let mut text = *b"00000000-00:00:00.000000";
+    // The seconds and the point then overwrite the two zeros before the microseconds.
+    digits::eight(stamp.0 % SECOND_NS / 1_000, text, SECONDS_LENGTH - 1);
     text[..SECONDS_LENGTH].copy_from_slice(&LAST.get().1);
-    put_pairs(&mut text, [(18, micros / 10_000), (20, micros / 100 % 100), (22, micros % 100)]);
-    out.extend_from_slice(&text);
-    out.truncate(out.len() - (Precision::Microseconds as usize - precision as usize));
+    text[SECONDS_LENGTH] = b'.';
+    SECONDS_LENGTH + 1 + precision as usize
 }
 
+#[cold]
 fn whole_seconds(seconds: u64) -> [u8; SECONDS_LENGTH] {
     let (year, month, day) = date(seconds / 86_400);
     let mut text = *b"00000000-00:00:00";

@@ -1,6 +1,8 @@
 //! Writing of fields and of complete messages.
 
-use protocol::{Amount, Price, Quantity, SCALE, Stamp};
+use std::iter::repeat_n;
+
+use protocol::{Amount, Price, Quantity, SCALE, Stamp, Text};
 
 use crate::frame::checksum;
 use crate::time::{self, Precision};
@@ -34,25 +36,36 @@ impl Decimal for Quantity {
 #[derive(Debug)]
 pub struct Fields<'a>(pub &'a mut Vec<u8>);
 
+/// The digits of the longest tag, and its equals sign.
+const TAG_LENGTH_MAX: usize = 11;
+
 impl Fields<'_> {
+    /// Writes a field whose value needs at most `N` bytes. `write` returns its length. Tags are constants, so the
+    /// whole field takes one check of the capacity, and no call to copy.
     #[inline(always)]
-    fn field(&mut self, tag: u32, value: impl FnOnce(&mut Vec<u8>)) -> &mut Self {
-        match tag {
-            0..10 => self.0.extend_from_slice(&[b'0' + tag as u8, b'=']),
-            10..100 => self.0.extend_from_slice(&[digit(tag / 10), digit(tag), b'=']),
-            100..1_000 => {
-                self.0.extend_from_slice(&[digit(tag / 100), digit(tag / 10), digit(tag), b'=']);
-            }
-            10_000..100_000 => {
-                let [a, b, c, d, e] = [10_000, 1_000, 100, 10, 1].map(|it| digit(tag / it));
-                self.0.extend_from_slice(&[a, b, c, d, e, b'=']);
-            }
-            _ => {
-                write_integer(tag, self.0);
-                self.0.push(b'=');
-            }
-        }
-        value(self.0);
+    fn short<const N: usize>(
+        &mut self,
+        tag: u32,
+        write: impl FnOnce(&mut [u8; N]) -> usize,
+    ) -> &mut Self {
+        let start = self.0.len();
+        let tag_length = tag_length(tag);
+        self.0.extend(repeat_n(SOH, tag_length + N + 1));
+        let (name, value) = self.0[start..].split_at_mut(tag_length);
+        put_tag(tag, name);
+        let length = value.first_chunk_mut().map_or(0, write);
+        value[length] = SOH;
+        self.0.truncate(start + tag_length + length + 1);
+        self
+    }
+
+    /// Writes a field of any length.
+    #[inline(always)]
+    fn long(&mut self, tag: u32, value: impl Iterator<Item = u8>) -> &mut Self {
+        let name = &mut [0; TAG_LENGTH_MAX][..tag_length(tag)];
+        put_tag(tag, name);
+        self.0.extend_from_slice(name);
+        self.0.extend(value);
         self.0.push(SOH);
         self
     }
@@ -63,16 +76,31 @@ impl Fields<'_> {
     pub fn text(&mut self, tag: u32, text: impl AsRef<[u8]>) -> &mut Self {
         match text.as_ref() {
             [] => self,
-            text => self.field(tag, |out| {
-                out.extend(text.iter().map(|it| if *it == SOH { b' ' } else { *it }));
-            }),
+            text => self.long(tag, text.iter().copied().map(without_separator)),
         }
+    }
+
+    /// Like [`Fields::text`], for a symbol, an asset or a client order id. It is copied with its padding.
+    #[inline(always)]
+    pub fn inline_text<const N: usize>(&mut self, tag: u32, text: &Text<N>) -> &mut Self {
+        if text.is_empty() {
+            return self;
+        }
+        self.short(tag, |value: &mut [u8; N]| {
+            for (place, byte) in value.iter_mut().zip(text.padded()) {
+                *place = without_separator(*byte);
+            }
+            text.as_bytes().len()
+        })
     }
 
     /// Writes a value of one character, such as that of an enum.
     #[inline(always)]
-    pub fn char(&mut self, tag: u32, value: u8) -> &mut Self {
-        self.field(tag, |out| out.push(if value == SOH { b' ' } else { value }))
+    pub fn char(&mut self, tag: u32, character: u8) -> &mut Self {
+        self.short(tag, |value| {
+            *value = [without_separator(character)];
+            1
+        })
     }
 
     #[inline(always)]
@@ -80,68 +108,106 @@ impl Fields<'_> {
         self.char(tag, if value { b'Y' } else { b'N' })
     }
 
-    #[inline]
-    pub fn number(&mut self, tag: u32, value: impl itoa::Integer + TryInto<u64>) -> &mut Self {
-        self.field(tag, |out| write_integer(value, out))
+    #[inline(always)]
+    pub fn number(&mut self, tag: u32, number: impl itoa::Integer + TryInto<u64>) -> &mut Self {
+        match number.try_into() {
+            Ok(number) => self.short(tag, |value| put_integer(number, value)),
+            Err(_) => self.rare(tag, itoa::Buffer::new().format(number)),
+        }
     }
 
     /// Writes a price, a quantity or an amount with eight decimals.
-    #[inline]
-    pub fn decimal(&mut self, tag: u32, value: impl Decimal) -> &mut Self {
-        self.field(tag, |out| decimal(value.amount(), out))
+    #[inline(always)]
+    pub fn decimal(&mut self, tag: u32, number: impl Decimal) -> &mut Self {
+        match u64::try_from(number.amount().0) {
+            Ok(units) => self.short(tag, |value| put_decimal(units, value)),
+            Err(_) => self.rare(tag, number.amount()),
+        }
     }
 
-    #[inline]
+    #[cold]
+    fn rare(&mut self, tag: u32, value: impl ToString) -> &mut Self {
+        self.text(tag, value.to_string())
+    }
+
+    #[inline(always)]
     pub fn time(&mut self, tag: u32, stamp: Stamp, precision: Precision) -> &mut Self {
-        self.field(tag, |out| time::write(stamp, precision, out))
+        self.short(tag, |value| time::put(stamp, precision, value))
     }
 
     /// Writes the length of a data field, and then that field, which has the next tag.
     pub fn data(&mut self, length_tag: u32, data: &[u8]) -> &mut Self {
-        self.number(length_tag, data.len()).field(length_tag + 1, |out| out.extend_from_slice(data))
+        self.number(length_tag, data.len()).long(length_tag + 1, data.iter().copied())
     }
 }
 
+#[inline(always)]
+const fn without_separator(byte: u8) -> u8 {
+    if byte == SOH { b' ' } else { byte }
+}
+
+#[inline(always)]
 const fn digit(number: u32) -> u8 {
     b'0' + (number % 10) as u8
 }
 
-/// Appends what `write` puts into a buffer, up to the end that it returns. A copy of a fixed size needs no call.
+/// The length of a tag with its equals sign.
 #[inline(always)]
-fn append(out: &mut Vec<u8>, write: impl FnOnce(&mut digits::Buffer) -> usize) {
-    let start = out.len();
-    out.extend_from_slice(&digits::Buffer::default());
-    let length = out.last_chunk_mut().map_or(0, write);
-    out.truncate(start + length);
+fn tag_length(tag: u32) -> usize {
+    tag.checked_ilog10().unwrap_or(0) as usize + 2
+}
+
+/// Fills `name`, which has the [`tag_length`].
+#[inline(always)]
+fn put_tag(mut tag: u32, name: &mut [u8]) {
+    let [digits @ .., equals] = name else { return };
+    *equals = b'=';
+    for place in digits.iter_mut().rev() {
+        *place = digit(tag);
+        tag /= 10;
+    }
 }
 
 /// Appends a number without a tag or a separator.
 #[inline]
-pub fn write_integer(value: impl itoa::Integer + TryInto<u64>, out: &mut Vec<u8>) {
-    match value.try_into() {
-        Ok(value) if value < SCALE * SCALE => append(out, |room| digits::integer(value, room, 0)),
-        _ => out.extend_from_slice(itoa::Buffer::new().format(value).as_bytes()),
-    }
+pub fn write_integer(number: impl Into<u64>, out: &mut Vec<u8>) {
+    let start = out.len();
+    out.extend_from_slice(&digits::Buffer::default());
+    let length = out.last_chunk_mut().map_or(0, |value| put_integer(number.into(), value));
+    out.truncate(start + length);
 }
 
-fn decimal(value: Amount, out: &mut Vec<u8>) {
-    match u64::try_from(value.0) {
-        Ok(0) => out.extend_from_slice(b"0.00000000"),
-        Ok(units) => append(out, |room| {
-            let point = digits::integer(units / SCALE, room, 0);
-            room[point] = b'.';
-            digits::eight(units % SCALE, room, point + 1)
-        }),
-        Err(_) => out.extend_from_slice(value.to_string().as_bytes()),
+fn put_integer(number: u64, value: &mut digits::Buffer) -> usize {
+    if number < SCALE * SCALE {
+        return digits::integer(number, value, 0);
     }
+    let end = digits::integer(number / SCALE, value, 0);
+    digits::eight(number % SCALE, value, end)
+}
+
+/// About half of the decimals in a report are zero.
+#[inline(always)]
+fn put_decimal(units: u64, value: &mut digits::Buffer) -> usize {
+    const ZERO: &[u8] = b"0.00000000";
+    if units != 0 {
+        return put_nonzero_decimal(units, value);
+    }
+    value[..ZERO.len()].copy_from_slice(ZERO);
+    ZERO.len()
+}
+
+fn put_nonzero_decimal(units: u64, value: &mut digits::Buffer) -> usize {
+    let point = digits::integer(units / SCALE, value, 0);
+    value[point] = b'.';
+    digits::eight(units % SCALE, value, point + 1)
 }
 
 /// The header of a message that is sent.
 #[derive(Debug, Clone, Copy)]
 pub struct Header<'a> {
     pub msg_type: &'a str,
-    pub sender_comp_id: &'a str,
-    pub target_comp_id: &'a str,
+    pub sender_comp_id: &'a [u8],
+    pub target_comp_id: &'a [u8],
     pub msg_seq_num: u32,
     pub sending_time: Stamp,
     pub precision: Precision,

@@ -47,6 +47,35 @@ impl FixedField {
     }
 }
 
+/// Fields that are checked together for whether they are null.
+#[derive(Debug, Default)]
+pub struct NullFields {
+    /// For each byte of the block, all bits if it belongs to such a field.
+    mask: Vec<u8>,
+    nulls: Vec<u8>,
+}
+
+impl NullFields {
+    pub fn of(fields: impl IntoIterator<Item = FixedField>) -> NullFields {
+        let mut all = NullFields::default();
+        for FixedField { offset, size, null } in fields {
+            let length = all.mask.len().max(offset + size);
+            all.mask.resize(length, 0);
+            all.nulls.resize(length, 0);
+            all.mask[offset..offset + size].fill(u8::MAX);
+            all.nulls[offset..offset + size].copy_from_slice(&null.to_le_bytes()[..size]);
+        }
+        all
+    }
+
+    /// Fields after the end of the block count as null.
+    #[inline]
+    pub fn are_null_in(&self, block: &[u8]) -> bool {
+        let bytes = block.iter().zip(&self.mask).zip(&self.nulls);
+        bytes.fold(0, |differences, ((byte, mask), null)| differences | (byte & mask) ^ null) == 0
+    }
+}
+
 /// Takes a text with an 8-bit length from the start of `rest`.
 #[inline]
 pub fn take_text8<'a>(rest: &mut &'a [u8]) -> Option<&'a [u8]> {

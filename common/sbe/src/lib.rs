@@ -24,7 +24,7 @@ mod value;
 mod write;
 
 pub use error::{Error, FieldError};
-pub use fixed::{FixedField, take_text8};
+pub use fixed::{FixedField, NullFields, take_text8};
 pub use schema::{Block, Choices, FIX, Field, Kind, SPOT, STREAMS, Schema, SchemaId};
 pub use value::{Decimal, Entry, Header, Message, Value};
 pub use write::{BlockWriter, EXPONENT, Scale, Writer};

@@ -190,8 +190,8 @@ pub fn to_text(frame: &[u8]) -> Result<Vec<u8>, Error> {
     let text = |tag| message.text(tag).ok().flatten().unwrap_or("");
     let header = fix::Header {
         msg_type: message.msg_type(),
-        sender_comp_id: text(tag::SENDER_COMP_ID),
-        target_comp_id: text(tag::TARGET_COMP_ID),
+        sender_comp_id: text(tag::SENDER_COMP_ID).as_bytes(),
+        target_comp_id: text(tag::TARGET_COMP_ID).as_bytes(),
         msg_seq_num: header.seq_num,
         sending_time: message.time(tag::SENDING_TIME).ok().flatten().unwrap_or(Stamp(0)),
         precision: Precision::Microseconds,

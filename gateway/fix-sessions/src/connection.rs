@@ -11,7 +11,8 @@ use crate::connection_id::ConnectionId;
 use crate::logon::Logon;
 use crate::message::{CompIds, Outgoing};
 use crate::rejection::Rejection;
-use crate::request::{Request, RequestIds, RequestKind};
+use crate::request::RequestKind;
+use crate::request_ids::RequestIds;
 use crate::session::{Clocks, Output, Session, too_low};
 use crate::store::{SESSIONS_PER_ACCOUNT_MAX, Store, StoredSession, is_same_kind};
 use crate::transmitter::{Transmit, Transmitter};
@@ -173,16 +174,16 @@ impl Connection {
         &mut self,
         message: &Message<'a>,
         clocks: Clocks,
-    ) -> Option<Request<'a>> {
+    ) -> Option<RequestKind<'a>> {
         let session = self.session()?;
         let number = session.handle_message(message, clocks)?;
         let kind = message.msg_type();
-        match Request::parse(message, number) {
+        match RequestKind::parse(message) {
             Ok(Some(mut request)) => {
-                if matches!(request.kind, RequestKind::New(_) | RequestKind::Modify(_))
+                if matches!(request, RequestKind::New(_) | RequestKind::Modify(_))
                     && let Err(rejection) = check_effective_time(message, clocks.exchange)
                 {
-                    request.kind = RequestKind::Rejected(rejection);
+                    request = RequestKind::Rejected(rejection);
                 }
                 session.begin_request();
                 return Some(request);

@@ -25,6 +25,7 @@ mod parameters;
 mod rejection;
 mod reports;
 mod request;
+mod request_ids;
 mod responses;
 mod rewriter;
 mod routing;
@@ -45,9 +46,8 @@ pub use orders::Orders;
 pub use parameters::Parameters;
 pub use rejection::Rejection;
 pub use reports::{ReportedOrders, Reporter, date_text, ord_status, time_in_force};
-pub use request::{
-    Decimal, NewOrder, OrderChange, OrderIds, OrderReference, Request, RequestIds, RequestKind,
-};
+pub use request::{Decimal, NewOrder, OrderChange, OrderIds, OrderReference, RequestKind};
+pub use request_ids::RequestIds;
 pub use rewriter::Rewriter;
 pub use session::{Clocks, Output, Session, sequence_number, too_low};
 pub use store::{Owner, SESSIONS_PER_ACCOUNT_MAX, Store, StoredSession};

@@ -178,6 +178,10 @@ struct Subscription {
 pub struct StatusSubscriptions(Vec<Subscription>);
 
 impl StatusSubscriptions {
+    pub const fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
     /// Returns the response to the request that has this MsgSeqNum. The end of a subscription has none.
     pub fn handle(
         &mut self,

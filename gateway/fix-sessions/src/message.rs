@@ -172,8 +172,8 @@ impl CompIds {
     pub fn header(&self, now: Stamp) -> Header<'_> {
         Header {
             msg_type: "",
-            sender_comp_id: self.exchange.as_str(),
-            target_comp_id: self.client.as_str(),
+            sender_comp_id: self.exchange.as_bytes(),
+            target_comp_id: self.client.as_bytes(),
             msg_seq_num: 0,
             sending_time: now,
             precision: Precision::Milliseconds,

@@ -12,7 +12,7 @@ use protocol::{AccountId, InstrumentId, OrderId};
 use crate::executed::{Executed, ExecutedIds};
 use crate::message::Outgoing;
 use crate::rejection::Rejection;
-use crate::request::RequestIds;
+use crate::request_ids::RequestIds;
 
 /// The orders of one account, by each ClOrdID that they have had.
 #[derive(Clone, Copy)]
@@ -27,7 +27,7 @@ impl<'a> Orders<'a> {
     /// Returns the order that the request refers to, or for a new order the one that has its ClOrdID.
     pub fn of(&self, request: &RequestIds) -> Option<Cow<'a, Order>> {
         let symbol = request.symbol.as_str();
-        match request.msg_type {
+        match request.msg_type() {
             msg_type::NEW_ORDER_SINGLE => self.find(symbol, None, request.client_order_id.as_str()),
             _ => self.find(symbol, request.order_id, request.original_id.as_str()),
         }
@@ -99,10 +99,10 @@ impl<'a> Orders<'a> {
         let Some(order) = self.accounts.find(self.account, instrument, order) else {
             let text =
                 "-2010 Duplicate request: it was executed before, and is not executed again.";
-            return Some(Outgoing::failed(request.number, request.msg_type, text));
+            return Some(Outgoing::failed(request.number, request.msg_type(), text));
         };
         // Some clients give a cancel the ClOrdID of its order.
-        if request.msg_type == msg_type::ORDER_CANCEL_REQUEST && order.is_open() {
+        if request.is_cancel() && order.is_open() {
             return None;
         }
         let status = Outgoing::new("", |fields| {

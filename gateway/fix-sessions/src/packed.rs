@@ -8,7 +8,7 @@
 
 use fix::time::Precision;
 use fix::{Decimal, Fields, SOH};
-use protocol::{Amount, Stamp};
+use protocol::{Amount, Stamp, Text};
 
 const TEXT: u16 = 0;
 const NUMBER: u16 = 1;
@@ -20,6 +20,7 @@ const KIND_BITS: u16 = 3;
 /// The destination of a report's fields: FIX text, or [`PackedFields`].
 pub(crate) trait ReportFields {
     fn text(&mut self, tag: u32, text: impl AsRef<[u8]>) -> &mut Self;
+    fn inline_text<const N: usize>(&mut self, tag: u32, text: &Text<N>) -> &mut Self;
     fn char(&mut self, tag: u32, value: u8) -> &mut Self;
     fn number(&mut self, tag: u32, value: u64) -> &mut Self;
     fn decimal(&mut self, tag: u32, value: impl Decimal) -> &mut Self;
@@ -32,6 +33,11 @@ impl ReportFields for Fields<'_> {
     #[inline(always)]
     fn text(&mut self, tag: u32, text: impl AsRef<[u8]>) -> &mut Self {
         Fields::text(self, tag, text)
+    }
+
+    #[inline(always)]
+    fn inline_text<const N: usize>(&mut self, tag: u32, text: &Text<N>) -> &mut Self {
+        Fields::inline_text(self, tag, text)
     }
 
     #[inline(always)]
@@ -93,6 +99,16 @@ impl ReportFields for PackedFields<'_> {
     fn text(&mut self, tag: u32, text: impl AsRef<[u8]>) -> &mut Self {
         self.0.extend_from_slice(&header(tag, TEXT, text.as_ref().len()));
         self.0.extend_from_slice(text.as_ref());
+        self
+    }
+
+    #[inline(always)]
+    fn inline_text<const N: usize>(&mut self, tag: u32, text: &Text<N>) -> &mut Self {
+        let length = text.as_bytes().len();
+        self.0.extend_from_slice(&header(tag, TEXT, length));
+        let end = self.0.len() + length;
+        self.0.extend_from_slice(text.padded());
+        self.0.truncate(end);
         self
     }
 

@@ -48,7 +48,7 @@ pub struct ReportedOrders {
 
 impl ReportedOrders {
     #[inline]
-    pub fn of(&mut self, event: &Event) -> impl Iterator<Item = ReportedOrder> {
+    pub fn of(&mut self, event: &Event) -> impl Iterator<Item = ReportedOrder> + use<> {
         match event {
             Event::OrderRenamed(renamed) => {
                 self.renamed_from = Some(renamed.client_order_id_before)
@@ -56,11 +56,9 @@ impl ReportedOrders {
             Event::CommandAnswered(_) => self.renamed_from = None,
             _ => {}
         }
-        orders_of(event).map(|(account, id)| ReportedOrder {
-            account,
-            id,
-            renamed_from: self.renamed_from.take(),
-        })
+        let is_replaced = matches!(event, Event::OrderReplaced(_));
+        let renamed_from = self.renamed_from.take_if(|_| is_replaced);
+        orders_of(event).map(move |(account, id)| ReportedOrder { account, id, renamed_from })
     }
 }
 
@@ -112,10 +110,13 @@ impl Reporter<'_> {
     }
 
     /// Like [`Reporter::write`], but [packed](crate::packed).
+    #[inline(never)]
     pub(crate) fn pack(&self, event: &Event, order: &ReportedOrder, out: &mut Vec<u8>) -> bool {
         self.write_fields(event, order, &mut PackedFields(out))
     }
 
+    // This and its parts are inlined, so that the buffer's length stays in a register.
+    #[inline(always)]
     fn write_fields(
         &self,
         event: &Event,
@@ -178,12 +179,13 @@ impl Reporter<'_> {
         true
     }
 
+    #[inline(always)]
     fn report(&self, order: &Order, change: &Change<'_>, fields: &mut impl ReportFields) {
-        let symbol = self.market.instrument(order.instrument).map(|it| it.symbol());
+        let instrument = self.market.instrument(order.instrument);
         fields.number(tag::ORDER_ID, order.id.0);
-        fields.text(tag::CL_ORD_ID, change.request_id.unwrap_or(&order.client_order_id).as_bytes());
+        fields.inline_text(tag::CL_ORD_ID, change.request_id.unwrap_or(&order.client_order_id));
         if let Some(id) = change.original_id {
-            fields.text(tag::ORIG_CL_ORD_ID, id.as_bytes());
+            fields.inline_text(tag::ORIG_CL_ORD_ID, id);
         }
         match change.exec_type {
             exec_type::ORDER_STATUS => fields.char(tag::EXEC_ID, b'0'),
@@ -196,7 +198,9 @@ impl Reporter<'_> {
         if let Some(reason) = change.restatement {
             fields.char(tag::EXEC_RESTATEMENT_REASON, reason);
         }
-        fields.text(tag::SYMBOL, symbol.unwrap_or_default());
+        if let Some(instrument) = instrument {
+            fields.inline_text(tag::SYMBOL, &instrument.definition.symbol);
+        }
         write_terms(order, fields);
         if let Some(fill) = change.fill {
             self.write_fill(fill, fields);
@@ -229,6 +233,7 @@ impl Reporter<'_> {
         })
     }
 
+    #[inline(always)]
     fn write_fill(&self, fill: &OrderFilled, fields: &mut impl ReportFields) {
         fields
             .decimal(tag::LAST_QTY, fill.quantity)
@@ -239,7 +244,7 @@ impl Reporter<'_> {
             // An absolute amount.
             .char(tag::COMM_TYPE, b'3');
         if let Some(asset) = self.market.asset(fill.commission_asset) {
-            fields.text(tag::COMM_CURRENCY, asset.as_bytes());
+            fields.inline_text(tag::COMM_CURRENCY, asset);
         }
     }
 
@@ -354,6 +359,7 @@ fn leaves(order: &Order) -> Quantity {
     Quantity(if order.is_open() { order.quantity.0.saturating_sub(consumed) } else { 0 })
 }
 
+#[inline(always)]
 fn write_terms(order: &Order, fields: &mut impl ReportFields) {
     fields.char(tag::SIDE, side(order)).char(tag::ORD_TYPE, ord_type(order.kind));
     match order.quote_quantity.is_zero() {
@@ -368,7 +374,7 @@ fn write_terms(order: &Order, fields: &mut impl ReportFields) {
         fields.char(tag::TIME_IN_FORCE, time_in_force(order.time_in_force));
     }
     if let Some(details) = &order.details {
-        fields.text(tag::ACCOUNT, details.customer_account.as_bytes());
+        fields.inline_text(tag::ACCOUNT, &details.customer_account);
         if details.expire_date != 0 {
             fields.text(tag::EXPIRE_DATE, date_text(details.expire_date));
         }

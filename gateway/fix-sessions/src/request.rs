@@ -9,13 +9,12 @@ use protocol::command::{CustomerAccount, OrderDetails, account_permission};
 use protocol::fix_session::FixSessionAction;
 use protocol::number::decimal as decimal_text;
 use protocol::{
-    AccountId, InstrumentId, OrderKind, Price, Quantity, SECOND_NS, ShortSale, Side, Text,
-    TimeInForce,
+    AccountId, InstrumentId, OrderKind, Price, Quantity, SECOND_NS, ShortSale, Side, TimeInForce,
 };
 
 use crate::fix_4_2::{LIMIT_ON_CLOSE, MARKET_ON_CLOSE};
 use crate::market_status::StatusRequest;
-use crate::message::{ECHO_LENGTH_MAX, Outgoing, check_length, echoed};
+use crate::message::{ECHO_LENGTH_MAX, Outgoing, check_length};
 use crate::modification::Modification;
 use crate::rejection::Rejection;
 use crate::reports::PARTICIPATE_DONT_INITIATE;
@@ -52,56 +51,6 @@ const ALL_OR_NONE: u8 = b'G';
 
 /// A price or a quantity, in the form that REST reads.
 pub type Decimal<'a> = Cow<'a, str>;
-
-type Echo = Text<ECHO_LENGTH_MAX>;
-
-/// The fields of a request that its response repeats.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct RequestIds {
-    /// Its MsgSeqNum.
-    pub number: u32,
-    pub(crate) msg_type: &'static str,
-    pub(crate) version: Version,
-    pub(crate) client_order_id: Echo,
-    pub(crate) original_id: Echo,
-    pub(crate) order_id: Option<u64>,
-    pub(crate) symbol: Echo,
-    /// Side (54), or MassCancelRequestType (530).
-    pub(crate) code: u8,
-    pub(crate) quantity: Option<Quantity>,
-    /// Account (1).
-    pub(crate) customer_account: CustomerAccount,
-}
-
-impl RequestIds {
-    pub fn is_status(&self) -> bool {
-        matches!(
-            self.msg_type,
-            msg_type::ORDER_STATUS_REQUEST | msg_type::ORDER_MASS_STATUS_REQUEST
-        )
-    }
-
-    /// Checks that a cancel which names a customer's account does not reach the order of another customer.
-    pub fn check_customer(&self, order: Option<&accounts::Order>) -> Result<(), Rejection> {
-        let Some(own) = order.map(|order| order.details().customer_account) else { return Ok(()) };
-        if own.is_empty() || self.customer_account.is_empty() || own == self.customer_account {
-            return Ok(());
-        }
-        Err(Rejection::unsupported(format!("The order has another Account (1): {own}.")))
-    }
-
-    pub fn has_customer(&self) -> bool {
-        !self.customer_account.is_empty()
-    }
-
-    pub fn is_cancel(&self) -> bool {
-        self.msg_type == msg_type::ORDER_CANCEL_REQUEST
-    }
-
-    pub fn is_mass_cancel(&self) -> bool {
-        self.msg_type == msg_type::ORDER_MASS_CANCEL_REQUEST
-    }
-}
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NewOrder<'a> {
@@ -275,12 +224,6 @@ impl RequestKind<'_> {
     }
 }
 
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Request<'a> {
-    pub ids: RequestIds,
-    pub kind: RequestKind<'a>,
-}
-
 /// The reason why a request cannot be read.
 enum Invalid {
     Form(Reject),
@@ -303,62 +246,37 @@ fn unsupported<T>(text: impl Into<String>) -> Result<T, Invalid> {
     Err(Invalid::Value(Rejection::unsupported(text)))
 }
 
-impl<'a> Request<'a> {
-    /// Parses an application message with this number. Returns `None` if its type is not an order request.
-    pub fn parse(message: &Message<'a>, number: u32) -> Result<Option<Request<'a>>, Reject> {
-        type Parser<'a> = fn(&Message<'a>) -> Result<RequestKind<'a>, Invalid>;
-        let parsers: [(&'static str, Parser<'a>); 8] = [
-            (msg_type::NEW_ORDER_SINGLE, new_order),
-            (msg_type::ORDER_CANCEL_REQUEST, cancel),
-            (msg_type::ORDER_CANCEL_REPLACE_REQUEST, modify),
-            (msg_type::ORDER_MASS_CANCEL_REQUEST, mass_cancel),
-            (msg_type::ORDER_STATUS_REQUEST, order_status),
-            (msg_type::ORDER_MASS_STATUS_REQUEST, mass_status),
-            (msg_type::SECURITY_STATUS_REQUEST, market_status),
-            (msg_type::TRADING_SESSION_STATUS_REQUEST, market_status),
-        ];
-        let kind = message.msg_type();
-        let Some((msg_type, parse)) = parsers.into_iter().find(|it| it.0 == kind) else {
-            return Ok(None);
+impl<'a> RequestKind<'a> {
+    /// Parses an application message. Returns `None` if its type is not an order request.
+    pub fn parse(message: &Message<'a>) -> Result<Option<RequestKind<'a>>, Reject> {
+        let has_mass_requests = || Version::of(message) != Version::Fix42;
+        let parse = match message.msg_type() {
+            msg_type::NEW_ORDER_SINGLE => new_order,
+            msg_type::ORDER_CANCEL_REQUEST => cancel,
+            msg_type::ORDER_CANCEL_REPLACE_REQUEST => modify,
+            msg_type::ORDER_MASS_CANCEL_REQUEST if has_mass_requests() => mass_cancel,
+            msg_type::ORDER_STATUS_REQUEST => order_status,
+            msg_type::ORDER_MASS_STATUS_REQUEST if has_mass_requests() => mass_status,
+            msg_type::SECURITY_STATUS_REQUEST | msg_type::TRADING_SESSION_STATUS_REQUEST => {
+                market_status
+            }
+            _ => return Ok(None),
         };
-        let is_mass_request = matches!(
-            msg_type,
-            msg_type::ORDER_MASS_CANCEL_REQUEST | msg_type::ORDER_MASS_STATUS_REQUEST
-        );
-        if is_mass_request && Version::of(message) == Version::Fix42 {
-            return Ok(None);
-        }
         check_repeats(message)?;
         let kind = match parse(message) {
             Ok(kind) => kind,
             Err(Invalid::Value(rejection)) => RequestKind::Rejected(rejection),
             Err(Invalid::Form(reject)) => return Err(reject),
         };
-        let echo =
-            |tag| Ok(Echo::new(echoed(message.text(tag)?.unwrap_or(""))).unwrap_or_default());
-        let code = message.get(tag::MASS_CANCEL_REQUEST_TYPE);
-        let code = code.filter(|_| msg_type == msg_type::ORDER_MASS_CANCEL_REQUEST);
-        let ids = RequestIds {
-            number,
-            msg_type,
-            version: Version::of(message),
-            client_order_id: echo(tag::CL_ORD_ID)?,
-            original_id: echo(tag::ORIG_CL_ORD_ID)?,
-            order_id: order_id(message),
-            symbol: echo(tag::SYMBOL)?,
-            code: code.or(message.get(tag::SIDE)).and_then(<[u8]>::first).copied().unwrap_or(b'7'),
-            customer_account: customer_account(message),
-            quantity: match &kind {
-                RequestKind::New(order) => parse_quantity(order.quantity.as_ref()),
-                _ => parse_quantity(decimal(message, tag::ORDER_QTY)?.as_ref()),
-            },
-        };
-        Ok(Some(Request { ids, kind }))
+        // A response may repeat these fields.
+        for tag in [tag::CL_ORD_ID, tag::ORIG_CL_ORD_ID, tag::SYMBOL] {
+            message.text(tag)?;
+        }
+        if !matches!(kind, RequestKind::New(_)) {
+            decimal(message, tag::ORDER_QTY)?;
+        }
+        Ok(Some(kind))
     }
-}
-
-fn parse_quantity(text: Option<&Decimal<'_>>) -> Option<Quantity> {
-    Quantity::parse(text?).ok()
 }
 
 fn check_repeats(message: &Message<'_>) -> Result<(), Reject> {
@@ -394,7 +312,7 @@ const SIDES: &str = "123456789ABCDEFG";
 
 /// Reads a FIX float, which may begin or end with its point, in the form that REST reads.
 #[inline]
-fn decimal<'a>(message: &Message<'a>, tag: u32) -> Result<Option<Decimal<'a>>, Reject> {
+pub(crate) fn decimal<'a>(message: &Message<'a>, tag: u32) -> Result<Option<Decimal<'a>>, Reject> {
     let Some(text) = message.text(tag)? else { return Ok(None) };
     float(text).map(Some).ok_or_else(|| Reject::format(tag, "a decimal number"))
 }
@@ -424,7 +342,7 @@ fn nonzero<'a>(message: &Message<'a>, tag: u32) -> Result<Option<Decimal<'a>>, R
 }
 
 /// Reads OrderID. Engines send a placeholder such as `NONE` for an order that is not acknowledged yet.
-fn order_id(message: &Message<'_>) -> Option<u64> {
+pub(crate) fn order_id(message: &Message<'_>) -> Option<u64> {
     message.number(tag::ORDER_ID).ok().flatten().filter(|it| *it > 0)
 }
 
@@ -438,7 +356,7 @@ fn side(code: u8) -> Result<Side, Invalid> {
 
 /// Reads Account (1). The result is empty if reports cannot repeat it.
 #[inline]
-fn customer_account(message: &Message<'_>) -> CustomerAccount {
+pub(crate) fn customer_account(message: &Message<'_>) -> CustomerAccount {
     let Ok(Some(name)) = message.text(tag::ACCOUNT) else { return CustomerAccount::EMPTY };
     CustomerAccount::new(name).ok().filter(accounts::ids::is_customer_account).unwrap_or_default()
 }

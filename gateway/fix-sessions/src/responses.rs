@@ -13,7 +13,8 @@ use crate::fix_4_2;
 use crate::message::{Outgoing, write_text};
 use crate::rejection::{Rejection, UNKNOWN_SYMBOL, UNSUPPORTED};
 use crate::reports::{NO_ORDER_ID, exec_type, ord_status, side, write_state};
-use crate::request::{FOR_ALL, FOR_SYMBOL, RequestIds};
+use crate::request::{FOR_ALL, FOR_SYMBOL};
+use crate::request_ids::RequestIds;
 
 impl RequestIds {
     /// Returns the message that rejects this request. `order` is the order that it names.
@@ -31,7 +32,7 @@ impl RequestIds {
         if rejection.reason == Some(RejectReason::InitialMargin) {
             text += " The equity would not cover the initial margin.";
         }
-        let mut response = match self.msg_type {
+        let mut response = match self.msg_type() {
             msg_type::NEW_ORDER_SINGLE => self.rejected_order(rejection, order, connection),
             msg_type::ORDER_CANCEL_REQUEST | msg_type::ORDER_CANCEL_REPLACE_REQUEST => {
                 self.cancel_reject(rejection, order)
@@ -48,7 +49,7 @@ impl RequestIds {
                     fields.number(tag::MASS_CANCEL_REJECT_REASON, reason);
                 }
             }),
-            _ => return Outgoing::failed(self.number, self.msg_type, &text),
+            _ => return Outgoing::failed(self.number, self.msg_type(), &text),
         };
         let mut fields = Fields(&mut response.body);
         write_text(fields.time(tag::TRANSACT_TIME, now, Precision::Milliseconds), &text);
@@ -86,7 +87,6 @@ impl RequestIds {
             ("", None) => NO_ORDER_ID,
             (sent, _) => sent,
         };
-        let is_cancel = self.msg_type == msg_type::ORDER_CANCEL_REQUEST;
         Outgoing::new(msg_type::ORDER_CANCEL_REJECT, |fields| {
             write_order_id(order, fields)
                 .text(tag::CL_ORD_ID, self.client_order_id.as_bytes())
@@ -96,7 +96,7 @@ impl RequestIds {
                     tag::ORD_STATUS,
                     ord_status(order.map_or(OrderStatus::Rejected, |it| it.status)),
                 )
-                .char(tag::CXL_REJ_RESPONSE_TO, if is_cancel { b'1' } else { b'2' })
+                .char(tag::CXL_REJ_RESPONSE_TO, if self.is_cancel() { b'1' } else { b'2' })
                 .number(tag::CXL_REJ_REASON, rejection.cancel_reason(order));
         })
     }

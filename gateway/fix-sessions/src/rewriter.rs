@@ -53,18 +53,16 @@ impl Rewriter {
     /// Most fields stay as they are, so it copies the bytes between those that change.
     fn write(&mut self, bytes: &[u8], client_time: Option<Stamp>, output: &mut Vec<u8>) {
         let message = Message::parse(bytes);
-        let [_begin_string, body_length, fields @ .., _check_sum] = message.fields.as_slice()
-        else {
-            return;
-        };
+        let [_begin_string, fields @ .., _check_sum] = message.fields.as_slice() else { return };
+        let (Some(body_length), Some(last)) = (fields.first(), fields.last()) else { return };
         let end_of =
             |field: &Field<'_>| field.value.as_ptr_range().end.addr() - bytes.as_ptr().addr() + 1;
         let route = self.routes.of(&message);
         let translator = (self.version == Version::Fix42).then(|| Translator::new(&message));
         let replacement = &mut Fields(&mut self.replacement);
         fix::write_message(self.version, output, |out| {
-            let mut unchanged = end_of(body_length)..end_of(body_length);
-            for field in fields {
+            let mut copied = end_of(body_length);
+            for [previous, field] in fields.array_windows() {
                 let is_replaced = match (field.tag, client_time) {
                     // The route belongs in the header, and so does MsgSeqNum.
                     (tag::MSG_SEQ_NUM, _) if !route.is_empty() => {
@@ -81,13 +79,12 @@ impl Rewriter {
                         .is_some_and(|translator| translator.replace(field, replacement)),
                 };
                 if is_replaced {
-                    out.0.extend_from_slice(&bytes[unchanged.clone()]);
+                    out.0.extend_from_slice(&bytes[copied..end_of(previous)]);
                     out.0.append(replacement.0);
-                    unchanged.start = end_of(field);
+                    copied = end_of(field);
                 }
-                unchanged.end = end_of(field);
             }
-            out.0.extend_from_slice(&bytes[unchanged]);
+            out.0.extend_from_slice(&bytes[copied..end_of(last)]);
         });
     }
 }

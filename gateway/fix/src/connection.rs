@@ -32,7 +32,7 @@ use crate::dialect::Fix;
 use crate::framing::FRAMING;
 use crate::input::Input;
 use crate::metrics::Counts;
-use crate::session::{Client, Deferred, Session};
+use crate::session::{Client, Deferred, Received, Session};
 use crate::translation::order_params;
 use crate::{Role, dialect, session_log};
 
@@ -287,10 +287,11 @@ impl<'a> Task<'a> {
             drop(gateway.current_views());
         }
         let mut core = gateway.orders(self.placement.order_thread);
+        let received = Received::new(self.received_at, &core.state);
         while self.progress == ReadProgress::Some {
             if !self.is_reading(&core) {
                 self.progress = ReadProgress::Paused;
-            } else if !self.handle_next_frame(&mut core)? {
+            } else if !self.handle_next_frame(&mut core, received)? {
                 self.progress = ReadProgress::All;
             } else {
                 messages += 1;
@@ -331,7 +332,11 @@ impl<'a> Task<'a> {
     }
 
     /// Passes the next frame to the session. All input passes here. Returns `false` if more is needed.
-    fn handle_next_frame(&mut self, core: &mut OrderGuard<'_>) -> Result<bool, EndReason> {
+    fn handle_next_frame(
+        &mut self,
+        core: &mut OrderGuard<'_>,
+        received: Received,
+    ) -> Result<bool, EndReason> {
         let (is_sbe, unread) = (self.input.is_sbe(), self.input.unread());
         let version = self.input.version().unwrap_or_default();
         let has_recorded_time = self.gateway.options.clients_have_recorded_time;
@@ -376,14 +381,15 @@ impl<'a> Task<'a> {
         let is_injected = core.request_faults.rejection.is_some();
         let mut garbled = None;
         let is_too_long = frame == Err(FrameError::TooLong);
-        let handled = match (message, frame) {
-            (Some(message), _) => session.handle_message(core, &message, self.received_at),
+        let handled = match (&message, frame) {
+            (Some(message), _) => session.handle_message(core, message, received),
             (None, Err(error)) if !is_sbe => {
                 garbled = Some(error);
                 Ok(Some(Fault::Invalid))
             }
-            (None, frame) => Ok(session.handle_sbe_frame(core, frame, self.received_at)),
+            (None, frame) => Ok(session.handle_sbe_frame(core, frame, received)),
         };
+        drop(message);
         let fault = match handled {
             Ok(fault) => fault,
             Err(Deferred) => {

@@ -7,6 +7,8 @@ use fix::Message;
 use fix::frame::FrameError;
 use gateway_core::error::ApiError;
 use gateway_core::gateway::OrderGuard;
+use gateway_core::options::Time;
+use gateway_core::state::OrderState;
 use gateway_core::state::limits::{CONNECTS_WINDOW_NS, PeerId};
 use gateway_core::wire::fairness::Fault;
 use gateway_core::wire::outbox::{Close, Outbox};
@@ -67,6 +69,30 @@ pub(crate) fn machine_time() -> Stamp {
     Stamp(platform::now_ns())
 }
 
+/// The times of a received message. The messages of one time slice share them, which saves reading the clock for each.
+#[derive(Debug, Clone, Copy)]
+pub struct Received {
+    /// When it arrived.
+    pub at: Instant,
+    /// The system time when its time slice began.
+    pub system_time: Stamp,
+}
+
+impl Received {
+    pub(crate) fn new(at: Instant, state: &OrderState) -> Received {
+        Received { at, system_time: state.shared.system_time() }
+    }
+
+    /// The exchange's time for its checks. A response must not show it, because an earlier order may have a later one.
+    #[inline]
+    pub(crate) fn exchange_time(self, state: &OrderState) -> Stamp {
+        match state.shared.options.time {
+            Time::Machine => self.system_time,
+            Time::Recorded { .. } => state.now(),
+        }
+    }
+}
+
 /// A session has not handled a message. It must get it again, once it reads and is on the thread that it asks for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Deferred;
@@ -85,7 +111,7 @@ pub trait Session: Send {
         &mut self,
         core: &mut OrderGuard<'_>,
         message: &Message<'_>,
-        received_at: Instant,
+        received: Received,
     ) -> Result<Option<Fault>, Deferred>;
 
     /// Handles bytes that are not a message. They have been skipped. After [`FrameError::TooLong`] the
@@ -97,7 +123,7 @@ pub trait Session: Send {
         &mut self,
         _core: &mut OrderGuard<'_>,
         _frame: Result<&[u8], FrameError>,
-        _received_at: Instant,
+        _received: Received,
     ) -> Option<Fault> {
         Some(Fault::Invalid)
     }

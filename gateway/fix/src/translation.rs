@@ -2,7 +2,7 @@
 
 use binance_api::params::Params;
 use fix::Message;
-use fix_sessions::{Parameters, Request, RequestKind};
+use fix_sessions::{Parameters, RequestKind};
 
 use crate::binance;
 
@@ -15,11 +15,10 @@ pub(crate) fn order_params<'a>(message: &Message<'a>, is_standard: bool) -> Para
 }
 
 fn of_standard_fix<'a>(message: &Message<'a>) -> Option<Params<'a>> {
-    // The number only goes into responses.
-    let mut request = Request::parse(message, 0).ok()??;
+    let mut request = RequestKind::parse(message).ok()??;
     // Fault rules see a day order as Binance's clients do.
-    request.kind.replace_day_with_gtc();
-    Some(to_params(match request.kind {
+    request.replace_day_with_gtc();
+    Some(to_params(match request {
         RequestKind::Modify(change) => change.as_cancel_replace(),
         kind => kind.parameters(),
     }))

@@ -78,8 +78,8 @@ impl Session<'_> {
             self.client.record.write("sent", self.node, &json!([msg_type, body]));
             let header = Header {
                 msg_type,
-                sender_comp_id: "SOAK",
-                target_comp_id: "OUTCRY",
+                sender_comp_id: b"SOAK",
+                target_comp_id: b"OUTCRY",
                 msg_seq_num: self.last_number,
                 sending_time: Stamp(sdk::unix_us() * 1_000),
                 precision: Precision::Milliseconds,

@@ -32,7 +32,7 @@ pub struct Reporter {
 impl Reporter {
     /// Whether this is one of the frequent events that have no report, and that no report waits for.
     #[inline]
-    pub(crate) const fn ignores(&self, event: &Event) -> bool {
+    pub const fn ignores(&self, event: &Event) -> bool {
         matches!(event, Event::Trade(_) | Event::CommandAnswered(_)) && self.deferred.is_none()
     }
 

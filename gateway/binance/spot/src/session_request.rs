@@ -269,7 +269,15 @@ impl<R: Responder> PendingRequest for Pending<R> {
 }
 
 impl CommandErrors {
+    #[inline]
     fn of(expect: &Expect, events: &[Event]) -> CommandErrors {
+        let has_any = matches!(expect, Expect::CancelInstead { .. })
+            || events.iter().any(|event| matches!(event, Event::CommandRefused(_)));
+        if has_any { CommandErrors::find(expect, events) } else { CommandErrors::default() }
+    }
+
+    #[cold]
+    fn find(expect: &Expect, events: &[Event]) -> CommandErrors {
         let error = |part: CommandPart, kind: RequestKind| {
             events.iter().find_map(|event| match event {
                 Event::CommandRefused(it) if it.part == part => Some(rejection(it.reason, kind)),

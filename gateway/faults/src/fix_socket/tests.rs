@@ -20,8 +20,8 @@ fn message(text: &str) -> Vec<u8> {
     let (msg_type, body) = text.split_once('|').unwrap_or((text, ""));
     let header = Header {
         msg_type,
-        sender_comp_id: "A",
-        target_comp_id: "B",
+        sender_comp_id: b"A",
+        target_comp_id: b"B",
         msg_seq_num: 7,
         sending_time: Stamp(1_700_000_000_123_456_000),
         precision: Precision::Microseconds,

@@ -76,8 +76,8 @@ pub(super) fn error(logon: &Logon, request: &FixRequest, number: u32, error: &Ap
     };
     let header = Header {
         msg_type,
-        sender_comp_id: &logon.server_comp_id,
-        target_comp_id: &logon.client_comp_id,
+        sender_comp_id: logon.server_comp_id.as_bytes(),
+        target_comp_id: logon.client_comp_id.as_bytes(),
         msg_seq_num: number,
         sending_time: Stamp(now_ms() * MILLISECOND_NS),
         precision,
@@ -146,8 +146,8 @@ fn header<'a>(message: &Message<'a>) -> Header<'a> {
     let has_microseconds = text(message, tag::SENDING_TIME).len() > "20260131-12:00:00.000".len();
     Header {
         msg_type: message.msg_type(),
-        sender_comp_id: text(message, tag::SENDER_COMP_ID),
-        target_comp_id: text(message, tag::TARGET_COMP_ID),
+        sender_comp_id: text(message, tag::SENDER_COMP_ID).as_bytes(),
+        target_comp_id: text(message, tag::TARGET_COMP_ID).as_bytes(),
         msg_seq_num: seq_num(message),
         sending_time: time(tag::SENDING_TIME).unwrap_or_default(),
         precision: if has_microseconds { Precision::Microseconds } else { Precision::Milliseconds },

@@ -62,7 +62,9 @@ pub(crate) fn body<'m, 'a>(message: &'m Message<'a>) -> Result<&'m [Field<'a>], 
             return Err(reject.at(tag::MSG_TYPE, RejectReason::TagOutOfRequiredOrder));
         }
     };
-    if let Some(field) = fields.iter().find(|it| !is_printable(it)) {
+    if !message.is_known_as_printable()
+        && let Some(field) = fields.iter().find(|it| !is_printable(it))
+    {
         let text = "Only printable ASCII characters and SOH (Start of Header) are allowed.";
         return Err(Reject::new(GARBLED, text).at(field.tag, RejectReason::IncorrectDataFormat));
     }

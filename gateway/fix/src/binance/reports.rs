@@ -7,19 +7,23 @@ use fix::{Fields, tag};
 use fix_sessions::{ord_status, time_in_force};
 use gateway_core::facts::FillFacts;
 use protocol::event::MatchPrevented;
+use protocol::instrument::Symbol;
 use protocol::{OrderKind, Quantity, Side, Stamp};
 
 use super::new_order::{peg_price, stp_mode};
 use super::order_list::{instructions, other_of_pair};
 
-pub(super) fn execution_report(fields: &mut Fields<'_>, report: &Execution<'_>, symbol: &str) {
+// It takes the buffer itself, and its parts are inlined, so that the buffer's length stays in a register.
+#[inline(never)]
+pub(super) fn execution_report(out: &mut Vec<u8>, report: &Execution<'_>, symbol: &Symbol) {
+    let fields = &mut Fields(out);
     let order = report.order;
     fields
         .number(tag::EXEC_ID, report.execution.0)
-        .text(tag::CL_ORD_ID, report.client_order_id.as_bytes())
-        .text(tag::ORIG_CL_ORD_ID, report.original_client_order_id.as_bytes())
+        .inline_text(tag::CL_ORD_ID, report.client_order_id)
+        .inline_text(tag::ORIG_CL_ORD_ID, report.original_client_order_id)
         .number(tag::ORDER_ID, order.id.0)
-        .text(tag::SYMBOL, symbol);
+        .inline_text(tag::SYMBOL, symbol);
     terms(fields, order);
     options(fields, order);
     fields
@@ -33,7 +37,7 @@ pub(super) fn execution_report(fields: &mut Fields<'_>, report: &Execution<'_>, 
         None => _ = fields.decimal(tag::LAST_QTY, Quantity::ZERO),
     }
     if let Some(prevention) = report.prevention {
-        prevented_match(fields, order, prevention, symbol);
+        prevented_match(fields, order, prevention, symbol.as_str());
     }
 }
 
@@ -133,7 +137,7 @@ fn trade(fields: &mut Fields<'_>, FillFacts { fill, commission_asset }: &FillFac
         fields
             .char(tag::NO_MISC_FEES, b'1')
             .decimal(tag::MISC_FEE_AMT, fill.commission)
-            .text(tag::MISC_FEE_CURR, commission_asset.as_bytes())
+            .inline_text(tag::MISC_FEE_CURR, commission_asset)
             .char(tag::MISC_FEE_TYPE, b'4');
     }
 }

@@ -16,8 +16,6 @@ use super::sender::Sender;
 
 /// OrdRejReason, ListRejectReason and MassCancelRejectReason have only this value.
 const OTHER: u8 = 99;
-/// Enough for the fields of most orders.
-const REQUEST_BYTES: usize = 160;
 
 /// A request whose command is in flight.
 pub(super) struct PendingRequest {
@@ -62,20 +60,12 @@ impl PendingRequest {
     }
 }
 
-/// Returns the fields of a request that a response may repeat.
+/// Returns a request as tag-value text, for a response that repeats some of its fields.
 pub(super) fn repeated_fields(message: &Message<'_>) -> Vec<u8> {
-    let mut request = Vec::with_capacity(REQUEST_BYTES);
-    for field in &message.fields {
-        let is_repeated = !matches!(
-            field.tag,
-            tag::BEGIN_STRING
-                | tag::BODY_LENGTH
-                | tag::CHECK_SUM
-                | tag::SENDER_COMP_ID
-                | tag::TARGET_COMP_ID
-                | tag::SENDING_TIME
-        );
-        if is_repeated {
+    let mut request = message.bytes().to_vec();
+    // A request in SBE has only fields.
+    if request.is_empty() {
+        for field in &message.fields {
             Fields(&mut request).text(field.tag, field.value);
         }
     }

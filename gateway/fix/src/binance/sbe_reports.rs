@@ -4,6 +4,7 @@ use accounts::Order;
 use binance_spot::reports::{Execution, effective_mode, expiry_code, prevented_part};
 use fix_sessions::ord_status;
 use gateway_core::facts::FillFacts;
+use protocol::instrument::Symbol;
 use protocol::{OrderKind, Stamp};
 use sbe::template::fix as template;
 use sbe::{BlockWriter, EXPONENT, Scale, Writer, frame};
@@ -23,25 +24,28 @@ const REPORT_BLOCK_BYTES: usize = 290;
 const EXCHANGE_FEES: u8 = 4;
 
 /// Appends a frame for [`frame::finish`] to complete.
-pub(super) fn acknowledgment(out: &mut Vec<u8>, report: &Execution<'_>, symbol: &str) {
+pub(super) fn acknowledgment(out: &mut Vec<u8>, report: &Execution<'_>, symbol: &Symbol) {
     let order = report.order;
     frame::begin(out, template::EXECUTION_REPORT_ACK, 31);
     let writer = &mut Writer(out);
     writer.i64(order.id.0 as i64).optional_i64(list(order)).i64(time(report.stamp));
     writer.u8(exec_type(report.kind)).u8(ord_status(order.status));
     writer.optional_u8(None).optional_i32(None);
-    writer.inline_text8(report.client_order_id).text8(symbol).text16("");
+    writer.inline_text8(report.client_order_id).inline_text8(symbol).text16("");
 }
 
 /// Appends a frame for [`frame::finish`] to complete.
-pub(super) fn execution_report(out: &mut Vec<u8>, report: &Execution<'_>, symbol: &str) {
+pub(super) fn execution_report(out: &mut Vec<u8>, report: &Execution<'_>, symbol: &Symbol) {
     let prices = Scale::fitting(report.order.executed_quote.0);
     frame::begin(out, template::EXECUTION_REPORT, REPORT_BLOCK_BYTES as u16);
     let writer = &mut Writer(out);
     writer.block::<REPORT_BLOCK_BYTES>(|block| fixed_fields(block, report, prices));
     fee(writer, report.fill);
     writer.inline_text8(report.client_order_id).inline_text8(report.original_client_order_id);
-    writer.text8(symbol).u8(NO_TEXT).text8(report.prevention.map_or("", |_| symbol));
+    writer
+        .inline_text8(symbol)
+        .u8(NO_TEXT)
+        .text8(report.prevention.map_or("", |_| symbol.as_str()));
     writer.u16(NO_TEXT.into());
 }
 
@@ -156,7 +160,7 @@ fn list(order: &Order) -> Option<i64> {
 
 #[cfg(test)]
 mod tests {
-    use fix::{Fields, Message};
+    use fix::Message;
     use gateway_fixtures::random_orders::*;
     use protocol::random::Random;
     use protocol::{ExecutionId, Text};
@@ -181,9 +185,10 @@ mod tests {
                 stamp: stamp(random),
             };
             let (mut text, mut full, mut mini) = (Vec::new(), Vec::new(), Vec::new());
-            reports::execution_report(&mut Fields(&mut text), &report, "LTCBTC");
-            execution_report(&mut full, &report, "LTCBTC");
-            acknowledgment(&mut mini, &report, "LTCBTC");
+            let symbol = &Symbol::new("LTCBTC").unwrap();
+            reports::execution_report(&mut text, &report, symbol);
+            execution_report(&mut full, &report, symbol);
+            acknowledgment(&mut mini, &report, symbol);
             for (id, direct) in
                 [(template::EXECUTION_REPORT, full), (template::EXECUTION_REPORT_ACK, mini)]
             {

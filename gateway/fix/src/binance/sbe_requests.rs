@@ -11,7 +11,7 @@ use protocol::command::ClientOrderId;
 use protocol::{OrderKind, Price, Quantity, Side, Stamp, StpMode, TimeInForce};
 use sbe::frame::{HEADER_BYTES, SOFH_BYTES};
 use sbe::template::fix as template;
-use sbe::{Block, EXPONENT, FIX, FixedField, SchemaId, take_text8};
+use sbe::{Block, EXPONENT, FIX, FixedField, NullFields, SchemaId, take_text8};
 
 use super::layout::is_id;
 use super::new_order::stp_mode;
@@ -32,7 +32,7 @@ pub(super) struct SbeRequest<'a> {
 struct Template<const N: usize> {
     read: [FixedField; N],
     /// All other fields of fixed size. They must be null.
-    others: Vec<FixedField>,
+    others: NullFields,
     /// The length of the block in our version of the schema, and in the one before.
     lengths: [usize; 2],
 }
@@ -65,15 +65,14 @@ impl<const N: usize> Template<N> {
             .filter(|field| field.kind.size() > 0 && !names.contains(&field.name));
         Template {
             read: names.map(|name| block.fixed_field(name)),
-            others: others.map(|field| block.fixed_field(field.name)).collect(),
+            others: NullFields::of(others.map(|field| block.fixed_field(field.name))),
             lengths: [block.length, block.length - added_bytes],
         }
     }
 
     #[inline]
     fn values(&self, block: &[u8]) -> Option<[Option<u64>; N]> {
-        let is_usual = self.lengths.contains(&block.len())
-            && self.others.iter().all(|field| field.value(block).is_none());
+        let is_usual = self.lengths.contains(&block.len()) && self.others.are_null_in(block);
         if is_usual { Some(self.read.map(|field| field.value(block))) } else { None }
     }
 }
@@ -90,7 +89,7 @@ pub(super) fn decode(frame: &[u8]) -> Option<SbeRequest<'_>> {
     }
     let (block, mut texts) =
         frame.get(HEADER_BYTES..)?.split_at_checked(header.block_length.into())?;
-    let client_order_id = valid(id(take_text8(&mut texts)?)?);
+    let client_order_id = valid(id(take_text(&mut texts)?)?);
     let fields = match header.template {
         template::NEW_ORDER_SINGLE => {
             TypedFields::NewOrder(new_order(block, client_order_id)?, None)
@@ -100,17 +99,13 @@ pub(super) fn decode(frame: &[u8]) -> Option<SbeRequest<'_>> {
         }
         _ => return None,
     };
-    let symbol = take_text8(&mut texts)?;
-    if !texts.is_empty() || symbol.is_empty() || !symbol.iter().all(u8::is_ascii_graphic) {
+    let symbol = take_text(&mut texts)?;
+    if !texts.is_empty() || symbol.is_empty() || !symbol.as_bytes().iter().all(u8::is_ascii_graphic)
+    {
         return None;
     }
     let sending_time = Stamp(header.sending_time_us as u64 * 1_000);
-    Some(SbeRequest {
-        seq_num: header.seq_num,
-        sending_time,
-        symbol: str::from_utf8(symbol).ok()?,
-        fields,
-    })
+    Some(SbeRequest { seq_num: header.seq_num, sending_time, symbol, fields })
 }
 
 #[inline(always)]
@@ -162,7 +157,7 @@ fn cancel(
     client_order_id: Field<ClientOrderId>,
 ) -> Option<CancelFields> {
     let [order] = CANCEL.values(block)?;
-    let original = take_text8(texts)?;
+    let original = take_text(texts)?;
     let original_list = take_text8(texts)?;
     if !original_list.is_empty() {
         return None;
@@ -209,9 +204,13 @@ pub(super) fn with_code<T: Copy>(all: &[T], code_of: fn(T) -> u8, code: u64) -> 
 }
 
 #[inline]
-pub(super) fn id(text: &[u8]) -> Option<ClientOrderId> {
-    let text = str::from_utf8(text).ok().filter(|_| is_id(text, usize::MAX))?;
-    ClientOrderId::new(text).ok()
+pub(super) fn id(text: &str) -> Option<ClientOrderId> {
+    ClientOrderId::new(text).ok().filter(|_| is_id(text.as_bytes(), usize::MAX))
+}
+
+#[inline]
+fn take_text<'a>(texts: &mut &'a [u8]) -> Option<&'a str> {
+    str::from_utf8(take_text8(texts)?).ok()
 }
 
 #[cfg(test)]

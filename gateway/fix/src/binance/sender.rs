@@ -161,8 +161,8 @@ impl Sender {
         let header = Header {
             msg_seq_num,
             msg_type,
-            sender_comp_id: COMP_ID,
-            target_comp_id: &state.client_comp_id,
+            sender_comp_id: COMP_ID.as_bytes(),
+            target_comp_id: state.client_comp_id.as_bytes(),
             sending_time,
             precision: Precision::Microseconds,
             orig_sending_time: None,

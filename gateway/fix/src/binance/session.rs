@@ -16,7 +16,6 @@ use gateway_core::state::limits::LimitScope;
 use gateway_core::wire::fairness::Fault;
 use gateway_core::wire::outbox::Close;
 use gateway_core::wire::threads::Thread;
-use protocol::Stamp;
 use sbe::tag_value::FrameReader;
 use tokio::time::Instant;
 
@@ -35,7 +34,7 @@ use super::sessions::{AwaitedCommand, Entry};
 use super::{COMP_ID, encoding, sbe_requests, text_requests};
 use crate::market_data::{self, Dialect};
 use crate::metrics::Counts;
-use crate::session::{Client, Deferred, Session};
+use crate::session::{Client, Deferred, Received, Session};
 use crate::{Role, session_log};
 
 const COMP_ID_LENGTH_MAX: usize = 8;
@@ -96,9 +95,7 @@ struct UsualRequest<'a> {
     symbol: &'a str,
     fields: TypedFields,
     window: Option<Window>,
-    /// The exchange's time.
-    now: Stamp,
-    received_at: Instant,
+    received: Received,
 }
 
 impl BinanceSession {
@@ -127,10 +124,10 @@ impl BinanceSession {
         core: &mut OrderGuard<'_>,
         message: &Message<'_>,
         form: Result<(), Reject>,
-        received_at: Instant,
+        received: Received,
     ) -> Option<Fault> {
         let Some(active) = &mut self.active else {
-            match form.and_then(|()| self.log_on(core, message, received_at)) {
+            match form.and_then(|()| self.log_on(core, message, received.at)) {
                 Ok(active) => self.active = Some(active),
                 Err(reject) => {
                     reject.send(&self.sender, Some(message));
@@ -139,12 +136,12 @@ impl BinanceSession {
             }
             return None;
         };
-        if let Err(reject) = active.count(core, message, received_at) {
+        if let Err(reject) = active.count(core, message, received) {
             reject.send(&self.sender, Some(message));
             self.sender.log_out(&reject.text);
             return None;
         }
-        form.and_then(|()| active.route(core, message, received_at)).unwrap_or_else(|reject| {
+        form.and_then(|()| active.route(core, message, received)).unwrap_or_else(|reject| {
             reject.send(&self.sender, Some(message));
             Some(Fault::Invalid)
         })
@@ -282,9 +279,9 @@ impl Session for BinanceSession {
         &mut self,
         core: &mut OrderGuard<'_>,
         message: &Message<'_>,
-        received_at: Instant,
+        received: Received,
     ) -> Result<Option<Fault>, Deferred> {
-        Ok(self.handle(core, message, Ok(()), received_at))
+        Ok(self.handle(core, message, Ok(()), received))
     }
 
     fn handle_garbled(&mut self, _: &mut OrderGuard<'_>, error: FrameError, _: &[u8]) {
@@ -295,7 +292,7 @@ impl Session for BinanceSession {
         &mut self,
         core: &mut OrderGuard<'_>,
         frame: Result<&[u8], FrameError>,
-        received_at: Instant,
+        received: Received,
     ) -> Option<Fault> {
         if !std::mem::replace(&mut self.has_sbe_requests, true) {
             let header =
@@ -309,13 +306,13 @@ impl Session for BinanceSession {
         if self
             .active
             .as_mut()
-            .is_some_and(|active| active.try_send_directly(core, frame, received_at))
+            .is_some_and(|active| active.try_send_directly(core, frame, received))
         {
             return None;
         }
         let mut reader = std::mem::take(&mut self.sbe_reader);
         let form = encoding::check_frame(reader.read(frame));
-        let fault = self.handle(core, &reader.message(), form, received_at);
+        let fault = self.handle(core, &reader.message(), form, received);
         self.sbe_reader = reader;
         fault
     }
@@ -381,13 +378,14 @@ impl Active {
         &mut self,
         core: &OrderCore,
         message: &Message<'_>,
-        now: Instant,
+        received: Received,
     ) -> Result<(), Reject> {
         check_number(message, self.expected_number)?;
         self.expected_number = self.expected_number.wrapping_add(1);
-        self.heartbeats.last_received = now;
+        self.heartbeats.last_received = received.at;
         let limit = Limits::of(self.client.role).messages;
-        if self.messages.add(limit, (now, core.state.now())) || !self.logon.is_limited {
+        let now = (received.at, received.exchange_time(&core.state));
+        if self.messages.add(limit, now) || !self.logon.is_limited {
             return Ok(());
         }
         let text = format!(
@@ -402,7 +400,7 @@ impl Active {
         &mut self,
         core: &mut OrderGuard<'_>,
         message: &Message<'_>,
-        received_at: Instant,
+        received: Received,
     ) -> Result<Option<Fault>, Reject> {
         // A response to a Reject could start an endless exchange of them.
         if message.msg_type() == msg_type::REJECT {
@@ -412,7 +410,7 @@ impl Active {
         let window = self.check_header(message)?;
         if let Some(kind) = RequestKind::of(message.msg_type()) {
             self.require(Role::OrderEntry)?;
-            return self.send_command(core, kind, (message, body), window, received_at);
+            return self.send_command(core, kind, (message, body), window, received);
         }
         if let Some(window) = window {
             window.deadline(core, core.state.now(), || Clocks::ExchangeOrMachine)?;
@@ -455,13 +453,13 @@ impl Active {
         &mut self,
         core: &mut OrderGuard<'_>,
         frame: &[u8],
-        received_at: Instant,
+        received: Received,
     ) -> bool {
         let Some(request) = sbe_requests::decode(frame) else { return false };
         let mut messages = self.messages;
         let limit = Limits::of(self.client.role).messages;
-        let now = core.state.now();
-        let is_within_limit = messages.add(limit, (received_at, now)) || !self.logon.is_limited;
+        let now = (received.at, received.exchange_time(&core.state));
+        let is_within_limit = messages.add(limit, now) || !self.logon.is_limited;
         if self.client.role != Role::OrderEntry
             || request.seq_num != self.expected_number
             || !is_within_limit
@@ -475,8 +473,7 @@ impl Active {
             symbol: request.symbol,
             fields: request.fields,
             window: self.window_ns.map(|length_ns| Window { sent, length_ns }),
-            now,
-            received_at,
+            received,
         };
         let pending = || self.pending(kind, KeptRequest::Frame(frame.to_vec()));
         if !self.try_send(core, request, pending) {
@@ -484,7 +481,7 @@ impl Active {
         }
         self.messages = messages;
         self.expected_number = self.expected_number.wrapping_add(1);
-        self.heartbeats.last_received = received_at;
+        self.heartbeats.last_received = received.at;
         true
     }
 
@@ -493,9 +490,10 @@ impl Active {
     fn try_send(
         &self,
         core: &mut OrderGuard<'_>,
-        UsualRequest { symbol, fields, window, now, received_at }: UsualRequest<'_>,
+        UsualRequest { symbol, fields, window, received }: UsualRequest<'_>,
         pending: impl FnOnce() -> PendingRequest,
     ) -> bool {
+        let now = received.exchange_time(&core.state);
         let typed = TypedRequest {
             symbol,
             fields,
@@ -507,7 +505,7 @@ impl Active {
             },
             numbers: None,
             now,
-            received_at: received_at.into_std(),
+            received_at: received.at.into_std(),
         };
         let Some(command) = typed.try_send(core, pending) else { return false };
         if self.logon.wants_only_acks {
@@ -540,12 +538,11 @@ impl Active {
         kind: RequestKind,
         (message, body): (&Message<'_>, &[Field<'_>]),
         window: Option<Window>,
-        received_at: Instant,
+        received: Received,
     ) -> Result<Option<Fault>, Reject> {
         let pending = || self.pending(kind, KeptRequest::Fields(repeated_fields(message)));
-        if let Some((symbol, fields)) = text_requests::decode(kind, body) {
-            let request =
-                UsualRequest { symbol, fields, window, now: core.state.now(), received_at };
+        if let Some((symbol, fields)) = text_requests::decode(kind, message, body) {
+            let request = UsualRequest { symbol, fields, window, received };
             if self.try_send(core, request, pending) {
                 return Ok(None);
             }
@@ -561,7 +558,7 @@ impl Active {
             check: &Ok,
             timing: window
                 .map_or_else(|| Timing::Deadline(core.state.own_deadline()), Timing::Window),
-            received_at: received_at.into_std(),
+            received_at: received.at.into_std(),
         };
         let sent = match message.get(tag::SOR) {
             Some(b"Y") => Err(ApiError::new(-1020, "This operation is not supported.")),

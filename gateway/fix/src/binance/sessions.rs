@@ -91,6 +91,25 @@ impl Sessions {
         self.current.as_ref().map(|it| it.connection)
     }
 
+    // Not inlined, so that the events without a report pay only for the caller's checks.
+    #[inline(never)]
+    fn report(&mut self, event: &Event, command: &CommandBegan, state: &OrderState) {
+        if let Some(account) = event.account_in_mass_report(command) {
+            for entry in self.by_account.get(&account).into_iter().flatten() {
+                entry.sender.raise_limits();
+            }
+        }
+        let (mut reporter, stamp) = (self.reporter, command.stamp);
+        let acknowledged = self.acknowledged().filter(|_| is_acknowledgment(event));
+        let publish = &mut |report: Report<'_>| {
+            if !matches!(report, Report::List(_, ListStatus::Updated)) {
+                self.publish(report, acknowledged, stamp, state);
+            }
+        };
+        reporter.apply(event, (command.sequence, stamp), &state.accounts, &state.market, publish);
+        self.reporter = reporter;
+    }
+
     /// Sends a report to its account's sessions. `acknowledged` gets it even if it wants only acknowledgments.
     fn publish(
         &self,
@@ -104,9 +123,8 @@ impl Sessions {
             Report::List(list, _) => (list.account, list.instrument),
         };
         let Some(entries) = self.by_account.get(&account) else { return };
-        let Some(symbol) = state.market.instrument(instrument).map(|it| it.symbol()) else {
-            return;
-        };
+        let Some(instrument) = state.market.instrument(instrument) else { return };
+        let symbol = &instrument.definition.symbol;
         let wants = |it: &&Entry| {
             it.role != Role::MarketData
                 && (!it.wants_only_acks || acknowledged == Some(it.connection))
@@ -115,13 +133,14 @@ impl Sessions {
             match report {
                 Report::Execution(execution) => sender.send_report(
                     *self.sending_time.get_or_init(machine_time),
-                    |fields| execution_report(fields, execution, symbol),
+                    |fields| execution_report(fields.0, execution, symbol),
                     |out, is_mini| match is_mini {
                         true => sbe_reports::acknowledgment(out, execution, symbol),
                         false => sbe_reports::execution_report(out, execution, symbol),
                     },
                 ),
                 Report::List(list, status) => {
+                    let symbol = symbol.as_str();
                     let report =
                         ListReport { list, status, stamp, symbol, accounts: &state.accounts };
                     sender.send_event(msg_type::LIST_STATUS, |fields| report.write(fields));
@@ -184,6 +203,8 @@ impl ClientApi<OrderState> for Sessions {
 
     fn apply(&mut self, event: &Event, command: &CommandBegan, state: &OrderState) {
         match event {
+            // The most frequent event causes no report.
+            Event::BalanceChanged(_) => return,
             Event::KeyRemoved(it) => self.key_changed(&it.key, state),
             Event::KeyAdded(it) => self.key_changed(&it.key, state),
             Event::CommandRefused(_) => self.reject_cancel(event, command.stamp),
@@ -196,20 +217,9 @@ impl ClientApi<OrderState> for Sessions {
             Event::ReplacementRejected(_) => return,
             _ => {}
         }
-        if let Some(account) = event.account_in_mass_report(command) {
-            for entry in self.by_account.get(&account).into_iter().flatten() {
-                entry.sender.raise_limits();
-            }
+        if !self.reporter.ignores(event) {
+            self.report(event, command, state);
         }
-        let (mut reporter, stamp) = (self.reporter, command.stamp);
-        let acknowledged = self.acknowledged().filter(|_| is_acknowledgment(event));
-        let publish = &mut |report: Report<'_>| {
-            if !matches!(report, Report::List(_, ListStatus::Updated)) {
-                self.publish(report, acknowledged, stamp, state);
-            }
-        };
-        reporter.apply(event, (command.sequence, stamp), &state.accounts, &state.market, publish);
-        self.reporter = reporter;
     }
 
     fn batch_ended(&mut self, _: &OrderState) {

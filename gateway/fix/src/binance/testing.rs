@@ -22,7 +22,7 @@ use tokio::time::Instant;
 use super::BinanceSession;
 use crate::Role;
 use crate::dialect::Fix;
-use crate::session::{Client, Session};
+use crate::session::{Client, Received, Session};
 
 /// The venue's time, which stands still.
 pub const TIME: &str = "20240315-06:53:28.839";
@@ -151,7 +151,8 @@ impl TestClient {
     pub fn send_fields(&mut self, venue: &mut Venue, fields: &str) {
         let bytes = format!("8=FIX.4.4|9=0|{fields}|10=000|").replace('|', "\x01");
         let message = Message::parse(bytes.as_bytes());
-        let handled = self.session.handle_message(&mut venue.gateway.orders(0), &message, self.now);
+        let received = Received::new(self.now, &venue.gateway.orders(0).state);
+        let handled = self.session.handle_message(&mut venue.gateway.orders(0), &message, received);
         handled.expect("Binance FIX defers no message");
         self.run_timer(venue);
     }
@@ -160,7 +161,8 @@ impl TestClient {
     pub fn send_frame(&mut self, venue: &mut Venue, mut frame: Vec<u8>) {
         self.number += 1;
         sbe::frame::finish(&mut frame, self.number, (NOW.0 / 1_000) as i64);
-        self.session.handle_sbe_frame(&mut venue.gateway.orders(0), Ok(&frame), self.now);
+        let received = Received::new(self.now, &venue.gateway.orders(0).state);
+        self.session.handle_sbe_frame(&mut venue.gateway.orders(0), Ok(&frame), received);
         self.run_timer(venue);
     }
 

@@ -3,7 +3,7 @@
 //! Any other request is translated to the parameters of REST, and so is one that is rejected.
 
 use binance_spot::order_fields::{CancelFields, NewOrderFields, TypedFields, parse_amount, valid};
-use fix::{parse_number, tag};
+use fix::{Message, parse_number, tag};
 use fix_sessions::time_in_force;
 use protocol::{OrderKind, Price, Quantity, Side, StpMode, TimeInForce};
 
@@ -15,11 +15,12 @@ use super::sbe_requests::{id, optional, with_code};
 #[inline]
 pub(super) fn decode<'a>(
     kind: RequestKind,
+    message: &Message<'a>,
     body: &[fix::Field<'a>],
 ) -> Option<(&'a str, TypedFields)> {
     match kind {
-        RequestKind::NewOrder => new_order(body),
-        RequestKind::Cancel => cancel(body),
+        RequestKind::NewOrder => new_order(message, body),
+        RequestKind::Cancel => cancel(message, body),
         _ => None,
     }
 }
@@ -40,7 +41,7 @@ fn values<'a, const N: usize>(
     Some(values)
 }
 
-fn new_order<'a>(body: &[fix::Field<'a>]) -> Option<(&'a str, TypedFields)> {
+fn new_order<'a>(message: &Message<'a>, body: &[fix::Field<'a>]) -> Option<(&'a str, TypedFields)> {
     let tags = [
         tag::CL_ORD_ID,
         tag::SYMBOL,
@@ -66,6 +67,7 @@ fn new_order<'a>(body: &[fix::Field<'a>]) -> Option<(&'a str, TypedFields)> {
         b"2" => Side::Sell,
         _ => return None,
     };
+    let amount = |value| parse_amount(message.as_text(value)?);
     let fields = NewOrderFields {
         side: valid(side),
         kind: valid(kind),
@@ -76,26 +78,22 @@ fn new_order<'a>(body: &[fix::Field<'a>]) -> Option<(&'a str, TypedFields)> {
         quote_quantity: optional(cash, |text| amount(text).map(Quantity))?,
         price: optional(price, |text| amount(text).map(Price))?,
         stp_mode: optional(stp, |code| of_code(StpMode::ALL, stp_mode, code))?,
-        client_order_id: valid(id(name?)?),
+        client_order_id: valid(id(message.as_text(name?)?)?),
         ..NewOrderFields::default()
     };
-    Some((str::from_utf8(symbol?).ok()?, TypedFields::NewOrder(fields, None)))
+    Some((message.as_text(symbol?)?, TypedFields::NewOrder(fields, None)))
 }
 
-fn cancel<'a>(body: &[fix::Field<'a>]) -> Option<(&'a str, TypedFields)> {
+fn cancel<'a>(message: &Message<'a>, body: &[fix::Field<'a>]) -> Option<(&'a str, TypedFields)> {
     let tags = [tag::CL_ORD_ID, tag::SYMBOL, tag::ORDER_ID, tag::ORIG_CL_ORD_ID];
     let [name, symbol, order, original] = values(body, tags)?;
     let fields = CancelFields {
         order: optional(order, order_id)?,
-        original_client_order_id: optional(original, id)?,
+        original_client_order_id: optional(original, |value| id(message.as_text(value)?))?,
         restrictions: None,
-        client_order_id: valid(id(name?)?),
+        client_order_id: valid(id(message.as_text(name?)?)?),
     };
-    Some((str::from_utf8(symbol?).ok()?, TypedFields::Cancel(fields)))
-}
-
-fn amount(text: &[u8]) -> Option<u64> {
-    parse_amount(str::from_utf8(text).ok()?)
+    Some((message.as_text(symbol?)?, TypedFields::Cancel(fields)))
 }
 
 fn order_id(text: &[u8]) -> Option<u64> {
@@ -144,7 +142,9 @@ mod tests {
                 }
                 let text = fields.join("\x01") + "\x01";
                 let body = Message::parse(text.as_bytes()).fields;
-                let Some((symbol, direct)) = decode(kind, &body) else { continue };
+                let Some((symbol, direct)) = decode(kind, &Message::default(), &body) else {
+                    continue;
+                };
                 let Ok((method, params)) = kind.translate(&body) else {
                     panic!("{fields:?} is rejected by the translation");
                 };

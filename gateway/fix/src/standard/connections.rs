@@ -181,24 +181,28 @@ impl Connections {
     }
 }
 
+/// These are more than half of all events.
+#[inline]
+pub(super) const fn concerns_no_session(event: &Event) -> bool {
+    matches!(
+        event,
+        Event::CommandBegan(_) | Event::BalanceChanged(_) | Event::BookChanged(_) | Event::Trade(_)
+    )
+}
+
 const KEY_REVOKED: &str = "-2015 The API key is no longer valid.";
 
 impl ClientApi for Connections {
-    #[inline]
+    /// The order threads send the messages of a connection that has got all earlier ones.
     fn has_subscribers(&self) -> bool {
-        !self.trading.is_empty()
+        self.trading.all().any(|shared| {
+            let state = shared.lock();
+            !state.has_sent_all() || !state.status_subscriptions.is_empty()
+        })
     }
 
     fn apply(&mut self, event: &Event, command: &CommandBegan, views: &Views) {
-        // These are more than half of all events, and concern no session.
-        let is_irrelevant = matches!(
-            event,
-            Event::CommandBegan(_)
-                | Event::BalanceChanged(_)
-                | Event::BookChanged(_)
-                | Event::Trade(_)
-        );
-        if (self.store.needs(event) || self.has_connections()) && !is_irrelevant {
+        if (self.store.needs(event) || self.has_connections()) && !concerns_no_session(event) {
             self.apply_to_sessions(event, command, views);
         }
     }

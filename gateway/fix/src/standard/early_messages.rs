@@ -1,7 +1,7 @@
 //! Sends the messages of standard sessions from an order thread, as soon as it has read their events. Those that it
 //! cannot send, the view thread sends from the store.
 
-use std::cell::OnceCell;
+use std::cell::{Cell, OnceCell};
 use std::sync::Arc;
 use std::time::Instant;
 
@@ -12,7 +12,8 @@ use protocol::event::CommandBegan;
 use protocol::fix_session::{FixSessionAction, FixSessionUpdate};
 use protocol::{Event, Stamp};
 
-use super::shared::{ByAccount, Shared};
+use super::connections::concerns_no_session;
+use super::shared::{ByAccount, Shared, State};
 use crate::session::machine_time;
 
 /// The standard connections of one order thread.
@@ -24,20 +25,29 @@ pub(super) struct EarlyMessages {
     now: OnceCell<(Instant, Stamp)>,
     /// A buffer that is reused for each report.
     report: Vec<u8>,
+    /// The current batch has a message that the view thread must send.
+    has_unsent: Cell<bool>,
 }
 
 fn clocks() -> (Instant, Stamp) {
     (Instant::now(), machine_time())
 }
 
-#[inline]
-fn send_to_all(connections: &[Arc<Shared>], message: (&str, &[u8]), now: (Instant, Stamp)) {
-    for shared in connections {
-        shared.send_early(&mut shared.lock(), message, false, now);
-    }
-}
-
 impl EarlyMessages {
+    #[inline]
+    fn send(&self, shared: &Shared, state: &mut State, message: (&str, &[u8]), is_urgent: bool) {
+        if !shared.send_early(state, message, is_urgent, *self.now.get_or_init(clocks)) {
+            self.has_unsent.set(true);
+        }
+    }
+
+    #[inline]
+    fn send_to_all(&self, connections: &[Arc<Shared>], message: (&str, &[u8])) {
+        for shared in connections {
+            self.send(shared, &mut shared.lock(), message, false);
+        }
+    }
+
     fn handle_update(
         &self,
         shared: &Arc<Shared>,
@@ -55,19 +65,15 @@ impl EarlyMessages {
             _ if !is_own => {}
             FixSessionAction::Send if msg_type != msg_type::LOGOUT => {
                 let message = (msg_type, update.body.as_bytes());
-                shared.send_early(&mut state, message, true, *self.now.get_or_init(clocks));
+                self.send(shared, &mut state, message, true);
             }
             _ => state.numbering.lose_count(command.sequence),
         }
     }
-}
 
-impl ClientApi<OrderState> for EarlyMessages {
-    fn is_idle(&self) -> bool {
-        self.connections.is_empty()
-    }
-
-    fn apply(&mut self, event: &Event, command: &CommandBegan, state: &OrderState) {
+    // Not inlined, so that the other events pay only for the caller's check.
+    #[inline(never)]
+    fn apply_to_sessions(&mut self, event: &Event, command: &CommandBegan, state: &OrderState) {
         let reporter = Reporter { accounts: &state.accounts, market: &state.market, command };
         for order in self.reported.of(event) {
             let connections = self.connections.of(order.account);
@@ -75,12 +81,10 @@ impl ClientApi<OrderState> for EarlyMessages {
             if connections.is_empty() || !reporter.write(event, &order, &mut self.report) {
                 continue;
             }
-            let message = (msg_type::EXECUTION_REPORT, self.report.as_slice());
-            send_to_all(connections, message, *self.now.get_or_init(clocks));
+            self.send_to_all(connections, (msg_type::EXECUTION_REPORT, &self.report));
         }
         if let Some((account, news)) = margin_news(event, &state.market, state.rules_version) {
-            let message = (news.msg_type, news.body.as_slice());
-            send_to_all(self.connections.of(account), message, *self.now.get_or_init(clocks));
+            self.send_to_all(self.connections.of(account), (news.msg_type, &news.body));
         }
         match event {
             Event::FixSessionUpdated(updated) => {
@@ -101,8 +105,24 @@ impl ClientApi<OrderState> for EarlyMessages {
             _ => {}
         }
     }
+}
 
-    fn batch_ended(&mut self, _: &OrderState) {
+impl ClientApi<OrderState> for EarlyMessages {
+    fn is_idle(&self) -> bool {
+        self.connections.is_empty()
+    }
+
+    fn apply(&mut self, event: &Event, command: &CommandBegan, state: &OrderState) {
+        if !concerns_no_session(event) {
+            self.apply_to_sessions(event, command, state);
+        }
+    }
+
+    fn batch_ended(&mut self, state: &OrderState) {
         self.now.take();
+        // The view thread may be collecting events for a large batch.
+        if self.has_unsent.take() {
+            state.view_queue.job_added.notify_one();
+        }
     }
 }

@@ -19,7 +19,7 @@ use super::rejected_logon::reject_logon;
 use super::shared::{Admitted, clocks};
 use super::trading::TradingSession;
 use crate::metrics::Counts;
-use crate::session::{Client, Session};
+use crate::session::{Client, Received, Session};
 use crate::{Role, session_log};
 
 /// The most messages of one connection in 10 s, if rate limits apply to its key.
@@ -80,7 +80,8 @@ fn start(
         };
         return Err(text.into());
     }
-    let logon = Logon::parse(message, clocks(core, Instant::now())).map_err(|it| it.text)?;
+    let received = Received::new(Instant::now(), &core.state);
+    let logon = Logon::parse(message, clocks(core, received)).map_err(|it| it.text)?;
     let key = match (logon.username, logon.password) {
         (Some(username), Some(_)) => {
             ApiKey::new(username).map_err(|_| text_of(&ApiError::key()))?

@@ -17,7 +17,7 @@ use super::connections::StandardFix;
 use super::market_data_sender::MarketDataSender;
 use super::shared::{Admitted, clocks};
 use crate::market_data::{self, Dialect};
-use crate::session::{Deferred, Session};
+use crate::session::{Deferred, Received, Session};
 use crate::session_log;
 
 pub(super) struct MarketDataSession {
@@ -120,7 +120,7 @@ impl Session for MarketDataSession {
         &mut self,
         core: &mut OrderGuard<'_>,
         message: &Message<'_>,
-        received_at: Instant,
+        received: Received,
     ) -> Result<Option<Fault>, Deferred> {
         if std::mem::take(&mut self.awaits_own_logon) {
             return Ok(None);
@@ -132,7 +132,7 @@ impl Session for MarketDataSession {
             }
             self.session.reset(sequence_number(message, tag::MSG_SEQ_NUM).unwrap_or(1));
         }
-        let number = self.session.handle_message(message, clocks(core, received_at));
+        let number = self.session.handle_message(message, clocks(core, received));
         let version = self.sender.admitted.version;
         let rejection = number.and_then(|number| match message.msg_type() {
             kind @ msg_type::SECURITY_LIST_REQUEST if version == Version::Fix42 => {

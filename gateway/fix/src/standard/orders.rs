@@ -7,7 +7,7 @@ use binance_api::endpoint::{Call, Endpoint};
 use binance_spot::session_request::{SessionRequest, Timing};
 use binance_spot::{CommandResult, Expect, OrderHandler, SPOT, readers};
 use fix::{Message, tag};
-use fix_sessions::{ChangedDetails, Orders, Rejection, Request, RequestIds, RequestKind, id_hash};
+use fix_sessions::{ChangedDetails, Orders, Rejection, RequestIds, RequestKind, id_hash};
 use gateway_core::error::ApiError;
 use gateway_core::gateway::OrderGuard;
 use gateway_core::state::limits::{ClientId, LimitScope};
@@ -54,12 +54,13 @@ pub(super) fn run(
     from: &Context<'_>,
     state: &mut State,
     message: &Message<'_>,
-    Request { ids, kind }: Request<'_>,
+    kind: RequestKind<'_>,
     received_at: Instant,
 ) -> Option<Fault> {
     let Context { requester, views, orders } = *from;
     let shared = &requester.shared;
     let connection = &mut state.connection;
+    let ids = RequestIds::of(message);
     let kind = match kind {
         RequestKind::Status(_) if !shared.admitted.may(core, key_permission::USER_DATA) => {
             RequestKind::Rejected(rejection(&ApiError::key()))
@@ -118,7 +119,7 @@ pub(super) fn run(
                 received_at: received_at.into_std(),
             };
             let hash = id_hash(message.get(tag::CL_ORD_ID).unwrap_or_default());
-            let sent = request.send(core, PendingOrder::new(requester, &ids, hash));
+            let sent = request.send(core, PendingOrder::new(requester, message, hash));
             sent.map_err(|error| rejection(&error))?;
             state.recent.begin(hash);
             if changed.is_some()

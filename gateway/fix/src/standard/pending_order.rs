@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use binance_spot::session_request::{CommandErrors, Responder};
+use fix::{Message, msg_type};
 use fix_sessions::{Rejection, RequestIds};
 use gateway_core::error::ApiError;
 use gateway_core::latency::RequestTiming;
@@ -23,7 +24,9 @@ pub(super) struct Requester {
 
 pub(super) struct PendingOrder {
     requester: Arc<Requester>,
-    ids: RequestIds,
+    /// A rejection repeats some of its fields.
+    request: Box<[u8]>,
+    is_mass_cancel: bool,
     /// Its entry in [`State::recent`].
     id_hash: u64,
     response: PendingResponse,
@@ -35,7 +38,7 @@ pub(super) fn rejection(error: &ApiError) -> Rejection {
 
 impl Responder for PendingOrder {
     fn executed(self, executed: ExecutedCommand<'_>, errors: &CommandErrors, state: &OrderState) {
-        if errors.first().is_none() && !self.ids.is_mass_cancel() {
+        if errors.first().is_none() && !self.is_mass_cancel {
             return self.succeeded(&executed, state);
         }
         let ExecutedCommand { events, command, position, measured, .. } = executed;
@@ -63,10 +66,15 @@ impl Responder for PendingOrder {
 
 impl PendingOrder {
     #[inline]
-    pub(super) fn new(requester: &Arc<Requester>, ids: &RequestIds, id_hash: u64) -> PendingOrder {
+    pub(super) fn new(
+        requester: &Arc<Requester>,
+        request: &Message<'_>,
+        id_hash: u64,
+    ) -> PendingOrder {
         PendingOrder {
             requester: Arc::clone(requester),
-            ids: *ids,
+            request: request.bytes().into(),
+            is_mass_cancel: request.msg_type() == msg_type::ORDER_MASS_CANCEL_REQUEST,
             id_hash,
             response: PendingResponse::of(requester.shared.outbox()),
         }
@@ -105,23 +113,24 @@ impl PendingOrder {
         views: &Views,
     ) {
         let Requester { shared, connections } = &*self.requester;
+        let ids = RequestIds::of(&Message::parse(&self.request));
         let connections = connections.lock();
         let mut state = shared.lock();
         state.recent.remove(self.id_hash);
         match result {
             Ok(closed) => {
-                state.connection.handle_result(&self.ids, Ok(closed), None, now);
+                state.connection.handle_result(&ids, Ok(closed), None, now);
                 self.response.respond_framed(measured, |_| {});
             }
             Err(mut rejection) => {
                 let account = state.connection.account;
                 let orders = connections.store.orders(account, &views.accounts, &views.market);
                 // An order thread cannot compare the two ids of a closed order.
-                if self.ids.is_cancel() && rejection.reason == Some(RejectReason::UnknownOrder) {
-                    rejection = orders.check_ids(&self.ids).err().unwrap_or(rejection);
+                if ids.is_cancel() && rejection.reason == Some(RejectReason::UnknownOrder) {
+                    rejection = orders.check_ids(&ids).err().unwrap_or(rejection);
                 }
-                let order = orders.of(&self.ids);
-                state.connection.handle_result(&self.ids, Err(&rejection), order.as_deref(), now);
+                let order = orders.of(&ids);
+                state.connection.handle_result(&ids, Err(&rejection), order.as_deref(), now);
                 shared.admitted.counts.rejects.increment();
             }
         }

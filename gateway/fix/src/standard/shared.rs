@@ -11,13 +11,12 @@ use gateway_core::wire::outbox::{Close, Outbox};
 use parking_lot::{Mutex, MutexGuard};
 use protocol::{AccountId, Stamp};
 use rustc_hash::FxHashMap;
-use tokio::time::Instant;
 
 use super::numbering::Numbering;
 use super::open_orders::OpenOrders;
 use super::recent_requests::RecentRequests;
 use crate::metrics::Counts;
-use crate::session::{Client, machine_time};
+use crate::session::{Client, Received, machine_time};
 
 /// When this many bytes wait in the send queue, further messages wait in the store.
 const QUEUED_BYTES_MAX: usize = 256 * 1024;
@@ -40,15 +39,14 @@ impl Admitted {
     }
 }
 
-pub(super) fn clocks(core: &OrderCore, now: Instant) -> Clocks {
-    let machine = core.state.shared.system_time();
-    let exchange = match core.state.shared.options.time {
-        gateway_core::options::Time::Machine => machine,
-        gateway_core::options::Time::Recorded { .. } => core.state.now(),
-    };
+pub(super) fn clocks(core: &OrderCore, received: Received) -> Clocks {
     // A fault rule can shift the exchange's clock.
     let shifted = |it: Stamp| Stamp(it.0.saturating_add_signed(core.request_faults.clock_ns));
-    Clocks { instant: now.into_std(), machine: shifted(machine), exchange: shifted(exchange) }
+    Clocks {
+        instant: received.at.into_std(),
+        machine: shifted(received.system_time),
+        exchange: shifted(received.exchange_time(&core.state)),
+    }
 }
 
 #[derive(Debug)]
@@ -147,6 +145,7 @@ impl Shared {
     }
 
     /// Counts a message that the store will get, and queues it if all earlier ones are sent and there is room.
+    /// Returns `false` if it is left to the view thread.
     #[inline]
     pub(super) fn send_early(
         &self,
@@ -154,7 +153,7 @@ impl Shared {
         message: (&str, &[u8]),
         is_urgent: bool,
         (now, sending_time): (std::time::Instant, Stamp),
-    ) {
+    ) -> bool {
         if let Some(number) = state.numbering.take()
             && self.outbox().waiting_bytes() < QUEUED_BYTES_MAX
             && let Some(message) = state.connection.transmit_early(number, message, now)
@@ -162,7 +161,9 @@ impl Shared {
             let header = self.admitted.comp_ids.header(sending_time);
             self.outbox().push_framed(is_urgent, None, |out| message.write(header, out));
             self.count_sent(&message);
+            return true;
         }
+        false
     }
 
     #[inline]

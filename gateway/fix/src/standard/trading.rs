@@ -26,7 +26,7 @@ use super::pending_order::Requester;
 use super::rejected_logon::reject_logon;
 use super::shared::{Admitted, Shared, State, clocks};
 use super::{numbers, orders, usual_orders};
-use crate::session::{Deferred, Session};
+use crate::session::{Deferred, Received, Session};
 use crate::{Role, session_log};
 
 const EARLIER_LOGON: &str = "SendingTime (52) is earlier than that of this session's last Logon. Check your clock, \
@@ -130,17 +130,17 @@ impl TradingSession {
         &mut self,
         core: &mut OrderGuard<'_>,
         message: &Message<'_>,
-        received_at: Instant,
+        received: Received,
     ) -> Result<Option<Fault>, Obstacle> {
         let shared = &self.requester.shared;
         let mut state = shared.lock();
-        let Some(mut request) = state.connection.handle_message(message, clocks(core, received_at))
+        let Some(mut request) = state.connection.handle_message(message, clocks(core, received))
         else {
             drop(state);
             self.flush(core, true);
             return Ok(message.error.as_ref().map(|_| Fault::Invalid));
         };
-        adapt(&mut request.kind, message, &core.state, state.connection.account);
+        adapt(&mut request, message, &core.state, state.connection.account);
         let ids = state.recent.ids_of(message);
         let obstacle = if state.recent.is_in_flight(ids) {
             state.has_waiting_message = true;
@@ -148,8 +148,16 @@ impl TradingSession {
         } else if shared.admitted.client.role == Role::OrderEntry
             && !may_be_repeated(message)
             && let [Some(id), ..] = ids
-            && usual_orders::try_send(core, &self.requester, &mut state, &request, id, received_at)
-                .is_some()
+            && usual_orders::try_send(
+                core,
+                &self.requester,
+                &mut state,
+                message,
+                &request,
+                id,
+                received,
+            )
+            .is_some()
         {
             self.requests_until_return = self.requests_until_return.saturating_sub(1);
             return Ok(None);
@@ -167,7 +175,7 @@ impl TradingSession {
         &mut self,
         core: &mut OrderGuard<'_>,
         message: &Message<'_>,
-        received_at: Instant,
+        received: Received,
     ) -> Result<Option<Fault>, Obstacle> {
         let mut view_core = self.api.gateway.views();
         // The order thread may have read on since this slice began. If the log cannot be read, the gateway stops.
@@ -179,14 +187,14 @@ impl TradingSession {
             return Err(Obstacle::EarlierRequest);
         }
         let mut state = self.shared().lock();
-        let request = state.connection.handle_message(message, clocks(core, received_at));
+        let request = state.connection.handle_message(message, clocks(core, received));
         let fault = request.and_then(|mut request| {
             let account = state.connection.account;
-            adapt(&mut request.kind, message, &core.state, account);
+            adapt(&mut request, message, &core.state, account);
             let views = &view_core.views;
             let orders = connections.store.orders(account, &views.accounts, &views.market);
             let context = Context { requester: &self.requester, views, orders };
-            orders::run(core, &context, &mut state, message, request, received_at)
+            orders::run(core, &context, &mut state, message, request, received.at)
         });
         drop((state, connections, view_core));
         self.flush(core, true);
@@ -258,9 +266,8 @@ fn is_resend(message: &Message<'_>) -> bool {
 /// Whether the client says that it has sent this request before.
 #[inline]
 fn may_be_repeated(message: &Message<'_>) -> bool {
-    message.fields.iter().any(|field| {
-        matches!(field.tag, tag::POSS_RESEND | tag::POSS_DUP_FLAG) && field.value == b"Y"
-    })
+    let is_set = |tag| message.all(tag).any(|value| value == b"Y");
+    is_set(tag::POSS_RESEND) || is_set(tag::POSS_DUP_FLAG)
 }
 
 /// Whether the checks of a request depend on one that the views do not have yet. They have the commands up to `applied`.
@@ -384,17 +391,17 @@ impl Session for TradingSession {
         &mut self,
         core: &mut OrderGuard<'_>,
         message: &Message<'_>,
-        received_at: Instant,
+        received: Received,
     ) -> Result<Option<Fault>, Deferred> {
         if std::mem::take(&mut self.awaits_own_logon) {
             return Ok(None);
         }
-        let mut handled = self.run_without_views(core, message, received_at);
+        let mut handled = self.run_without_views(core, message, received);
         if let Err(Obstacle::NeedsViews) = handled {
             let is_on_view_thread = self.thread() == Thread::Views;
             self.requests_until_return = USUAL_REQUESTS_TO_RETURN;
             if is_on_view_thread {
-                handled = self.run_with_views(core, message, received_at);
+                handled = self.run_with_views(core, message, received);
             }
         }
         if let Err(Obstacle::EarlierRequest) = handled {

@@ -10,17 +10,18 @@ use binance_spot::order_fields::{
     CancelFields, Field, NewOrderFields, TypedFields, parse_amount, parse_client_order_id, valid,
 };
 use binance_spot::session_request::{Timing, TypedRequest};
+use fix::{Message, tag};
 use fix_sessions::{
-    Decimal, NewOrder, OrderChange, OrderIds, OrderReference, Request, RequestKind,
+    Decimal, NewOrder, OrderChange, OrderIds, OrderReference, RequestIds, RequestKind,
 };
 use gateway_core::state::OrderCore;
 use protocol::command::{ClientOrderId, ModifyOrder};
 use protocol::{AccountId, Envelope, OrderId, Price, Quantity};
-use tokio::time::Instant;
 
 use super::open_orders::OpenOrders;
 use super::pending_order::{PendingOrder, Requester};
 use super::shared::State;
+use crate::session::Received;
 
 /// Sends the command of a request. Returns `None`, and has changed nothing, if the request is not usual or not valid.
 /// `id_hash` is that of its ClOrdID.
@@ -29,20 +30,21 @@ pub(super) fn try_send(
     core: &mut OrderCore,
     requester: &Arc<Requester>,
     state: &mut State,
-    request: &Request<'_>,
+    message: &Message<'_>,
+    request: &RequestKind<'_>,
     id_hash: u64,
-    received_at: Instant,
+    received: Received,
 ) -> Option<()> {
     let admitted = &requester.shared.admitted;
     let orders = AccountOrders { account: admitted.caller.account, accounts: &core.state.accounts };
-    let (symbol, fields) = match &request.kind {
+    let (symbol, fields) = match request {
         RequestKind::New(order) => {
             (order.symbol, TypedFields::NewOrder(new_order(order)?, order.details))
         }
         RequestKind::Cancel(ids) => {
-            if request.ids.has_customer() {
+            if message.get(tag::ACCOUNT).is_some() {
                 let order = orders.named(ids.order, &mut state.open_orders)?;
-                request.ids.check_customer(Some(order)).ok()?;
+                RequestIds::of(message).check_customer(Some(order)).ok()?;
             }
             (ids.symbol, TypedFields::Cancel(cancel(ids, orders)?))
         }
@@ -55,7 +57,7 @@ pub(super) fn try_send(
         }
         _ => return None,
     };
-    let now = core.state.now();
+    let now = received.exchange_time(&core.state);
     let typed = TypedRequest {
         symbol,
         fields,
@@ -64,9 +66,9 @@ pub(super) fn try_send(
         timing: Timing::Deadline(core.state.own_deadline_at(now)),
         numbers: Some((state.connection.id.number, state.connection.received())),
         now,
-        received_at: received_at.into_std(),
+        received_at: received.at.into_std(),
     };
-    typed.try_send(core, || PendingOrder::new(requester, &request.ids, id_hash))?;
+    typed.try_send(core, || PendingOrder::new(requester, message, id_hash))?;
     state.recent.begin(id_hash);
     Some(())
 }

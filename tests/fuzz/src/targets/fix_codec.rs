@@ -30,8 +30,8 @@ fn written(body: impl FnOnce(&mut fix::Fields<'_>)) -> Vec<u8> {
     let mut bytes = Vec::new();
     let header = Header {
         msg_type: "D",
-        sender_comp_id: "A",
-        target_comp_id: "B",
+        sender_comp_id: b"A",
+        target_comp_id: b"B",
         msg_seq_num: 1,
         sending_time: Stamp(0),
         precision: Precision::Milliseconds,

@@ -122,8 +122,8 @@ impl Client {
         self.sent += 1;
         let header = Header {
             msg_type,
-            sender_comp_id: self.comp_id,
-            target_comp_id: self.target,
+            sender_comp_id: self.comp_id.as_bytes(),
+            target_comp_id: self.target.as_bytes(),
             msg_seq_num: self.sent,
             sending_time,
             precision: Precision::Milliseconds,

@@ -274,8 +274,8 @@ impl FixSession {
     fn header<'a>(&'a self, msg_type: &'a str, msg_seq_num: u32, now: Stamp) -> Header<'a> {
         Header {
             msg_type,
-            sender_comp_id: &self.sender_comp_id,
-            target_comp_id: &self.target_comp_id,
+            sender_comp_id: self.sender_comp_id.as_bytes(),
+            target_comp_id: self.target_comp_id.as_bytes(),
             msg_seq_num,
             sending_time: now,
             precision: Precision::Milliseconds,
@@ -287,10 +287,10 @@ impl FixSession {
 /// Returns what the Logon of Binance FIX signs: five fields of its header, with separators between them.
 fn signed_payload(header: &Header<'_>) -> Vec<u8> {
     let Header { msg_type, sender_comp_id, target_comp_id, msg_seq_num, .. } = header;
-    let text = format!("{msg_type}\x01{sender_comp_id}\x01{target_comp_id}\x01{msg_seq_num}\x01");
-    let mut payload = text.into_bytes();
-    time::write(header.sending_time, header.precision, &mut payload);
-    payload
+    let number = msg_seq_num.to_string();
+    let mut sent = Vec::new();
+    time::write(header.sending_time, header.precision, &mut sent);
+    [msg_type.as_bytes(), sender_comp_id, target_comp_id, number.as_bytes(), &sent].join(&fix::SOH)
 }
 
 /// Reads a sequence number, which has at most 31 bits.

@@ -5,6 +5,7 @@ use sbe::frame::{HEADER_BYTES, SOFH_BYTES};
 
 use super::*;
 use crate::binance::testing::sbe_frame;
+use crate::session::Received;
 
 const SBE_RESPONSES: &str = "|25050=1|25051=2";
 /// The places of the template, the schema and the version in a frame.
@@ -167,7 +168,8 @@ fn an_invalid_framing_header_ends_the_session() {
         (FrameError::TooLong, "25016=-1152"),
     ] {
         let (venue, mut client) = sbe_trader("");
-        client.session.handle_sbe_frame(&mut venue.gateway.orders(0), Err(error), client.now);
+        let received = Received::new(client.now, &venue.gateway.orders(0).state);
+        client.session.handle_sbe_frame(&mut venue.gateway.orders(0), Err(error), received);
         expect(&mut client, &[code, "35=5"]);
         assert!(client.outbox.is_closed());
     }

@@ -27,8 +27,8 @@ pub(super) fn encode(
 ) -> Vec<u8> {
     let header = Header {
         msg_type: kind,
-        sender_comp_id: "CLIENT",
-        target_comp_id: "OUTCRY",
+        sender_comp_id: b"CLIENT",
+        target_comp_id: b"OUTCRY",
         msg_seq_num: number,
         sending_time: now,
         precision: Precision::Milliseconds,

@@ -7,7 +7,7 @@ use accounts::{Accounts, Kept};
 use engine::{Engine, RULES_VERSION};
 use fix::Message;
 use fix_sessions::{
-    Clocks, CompIds, Connection, ConnectionId, Logon, Parameters, Rejection, Request, RequestIds,
+    Clocks, CompIds, Connection, ConnectionId, Logon, Parameters, Rejection, RequestIds,
     RequestKind, Store,
 };
 use marketdata::{History, Market};
@@ -189,7 +189,8 @@ impl Cluster {
             return false;
         };
         let (node, message) = (*node, Message::parse(&bytes));
-        if let Some(Request { ids, mut kind }) = connection.handle_message(&message, clocks) {
+        if let Some(mut kind) = connection.handle_message(&message, clocks) {
+            let ids = RequestIds::of(&message);
             let node_state = &self.nodes[node];
             kind.adapt(
                 &message,
