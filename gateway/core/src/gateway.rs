@@ -229,7 +229,19 @@ impl OrderGuard<'_> {
         requests: usize,
         began: Instant,
     ) {
-        if fairness.record_requests(connection, requests, began) {
+        fairness.activity().record(requests as u64);
+        self.execute_soon(fairness, connection, requests, began);
+    }
+
+    /// Has the commands of this many requests executed: at once, unless the gateway is under load.
+    pub fn execute_soon(
+        &mut self,
+        fairness: &Fairness,
+        connection: u64,
+        requests: usize,
+        now: Instant,
+    ) {
+        if fairness.record_requests(connection, requests, now) {
             // Under load, the task that reads the event log delivers them, together with those of all other connections
             // that are ready now.
             self.delivers = false;

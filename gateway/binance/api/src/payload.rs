@@ -1,6 +1,10 @@
 //! The signature payload of a request (rest-api.md and web-socket-api.md, "SIGNED").
 
-use gateway_core::wire::http::{percent_decode, split_parameters};
+use std::borrow::Cow;
+use std::sync::LazyLock;
+
+use gateway_core::wire::http::percent_decode;
+use memchr::memmem::Finder;
 
 #[cfg(test)]
 mod tests;
@@ -15,31 +19,35 @@ pub const SIGNATURE: &str = "signature";
 /// the first one counts, the query before the body. The signature is percent-decoded (`+` stays `+`); one
 /// that cannot be decoded is returned as sent and fails to verify. Returns `None` if there is no such
 /// parameter.
-pub fn payload_of_rest(query: &str, body: &str) -> Option<(String, String)> {
+pub fn payload_of_rest<'a>(query: &'a str, body: &'a str) -> Option<(String, Cow<'a, str>)> {
     let mut payload = String::with_capacity(query.len() + body.len());
     let of_query = push_without_signature(&mut payload, query);
     let of_body = push_without_signature(&mut payload, body);
     let signature = of_query.or(of_body)?;
-    Some((payload, percent_decode(signature, b'+').unwrap_or(signature.into()).into_owned()))
+    Some((payload, percent_decode(signature, b'+').unwrap_or(signature.into())))
 }
 
 /// Appends the other parameters of `text` and returns the value of the first signature.
 fn push_without_signature<'a>(payload: &mut String, text: &'a str) -> Option<&'a str> {
+    const FIRST: &str = "signature=";
+    const LATER: &str = "&signature=";
+    static FINDER: LazyLock<Finder<'static>> = LazyLock::new(|| Finder::new(LATER));
     let mut signature = None;
-    let mut is_first = true;
-    for parameter in split_parameters(text) {
-        if let Some(value) =
-            parameter.strip_prefix(SIGNATURE).and_then(|rest| rest.strip_prefix('='))
-        {
-            signature = signature.or(Some(value));
-            continue;
-        }
-        if !is_first {
-            payload.push('&');
-        }
-        is_first = false;
-        payload.push_str(parameter);
+    let mut take_value = |text: &'a str| {
+        let (value, rest) =
+            text.split_at(memchr::memchr(b'&', text.as_bytes()).unwrap_or(text.len()));
+        signature.get_or_insert(value);
+        rest
+    };
+    let mut rest = text;
+    while let Some(value) = rest.strip_prefix(FIRST) {
+        rest = take_value(value).get(1..).unwrap_or_default();
     }
+    while let Some(at) = FINDER.find(rest.as_bytes()) {
+        payload.push_str(&rest[..at]);
+        rest = take_value(&rest[at + LATER.len()..]);
+    }
+    payload.push_str(rest);
     signature
 }
 

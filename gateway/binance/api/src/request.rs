@@ -184,7 +184,8 @@ impl Credentials<'_> {
             None if is_socket => Err(ApiError::mandatory("apiKey")),
             None => Err(ApiError::key_format()),
             Some(text) => {
-                let is_plain = text.bytes().all(|it| it.is_ascii_graphic());
+                // Without an early end, the bytes are checked many at once.
+                let is_plain = text.bytes().fold(true, |all, byte| all & byte.is_ascii_graphic());
                 let fits = !text.is_empty() && text.len() <= KEY_LENGTH_MAX;
                 if fits && is_plain { Ok(()) } else { Err(ApiError::key_format()) }
             }

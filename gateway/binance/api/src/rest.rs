@@ -8,12 +8,13 @@ use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use gateway_core::Gateway;
 use gateway_core::error::ApiError;
+use gateway_core::gateway::OrderGuard;
 use gateway_core::json::TimeUnit;
 use gateway_core::request_log::{Received, Via};
 use gateway_core::state::limits::{ClientId, LimitScope, PeerId, RateLimitUsage};
 use gateway_core::state::long_queries::QueryPermit;
 use gateway_core::state::stale::RequestFaults;
-use gateway_core::wire::fairness::Fault;
+use gateway_core::wire::fairness::{Fairness, Fault};
 use gateway_core::wire::http::{read_full_body, with_cors};
 use gateway_core::wire::listener::Peer;
 use gateway_core::wire::origin::is_of_own_tool;
@@ -57,8 +58,18 @@ pub async fn handle(api: &Api, peer: &Peer, request: HttpRequest) -> Response {
         LimitScope::Futures => Ok(None),
     };
     let sbe = *format.as_ref().unwrap_or(&Some(Sbe::PREVIOUS));
-    let rest_request =
-        RestRequest { api, method, path, query, headers, peer: peer_id, thread, faults, sbe };
+    let rest_request = RestRequest {
+        api,
+        method,
+        path,
+        query,
+        headers,
+        peer: peer_id,
+        fairness: &peer.fairness,
+        thread,
+        faults,
+        sbe,
+    };
     let body = read_full_body(&peer.fairness, gateway.options.request_bytes_max, body).await;
     with_cors(match format.and(body) {
         Ok(body) => rest_request.handle(&body).await,
@@ -74,6 +85,7 @@ struct RestRequest<'a> {
     query: &'a str,
     headers: &'a HeaderMap,
     peer: PeerId,
+    fairness: &'a Fairness,
     /// The index of its order thread.
     thread: usize,
     faults: RequestFaults,
@@ -150,11 +162,9 @@ impl RestRequest<'_> {
         {
             gateway.catch_up_with_cluster(self.thread).await;
         }
-        if endpoint.is_command() {
-            self.wait_for_views().await;
-        }
         let (sender, receiver) = oneshot::channel();
         let dispatch = {
+            let mut core = self.lock_core(endpoint.is_command()).await;
             let request = Request {
                 scope: self.api.table.scope,
                 endpoint,
@@ -162,7 +172,7 @@ impl RestRequest<'_> {
                 credentials: Credentials {
                     key,
                     payload: &|| signed.as_ref().map_or(String::new(), |it| it.0.clone()),
-                    signature: signed.as_ref().map(|it| it.1.as_str()),
+                    signature: signed.as_ref().map(|it| &*it.1),
                     ..Credentials::none()
                 },
                 unit,
@@ -171,13 +181,12 @@ impl RestRequest<'_> {
                 received_at,
                 now: None,
             };
-            let mut core = gateway.orders(self.thread);
             core.request_faults = self.faults.clone();
             let dispatch =
                 request.run(&mut core, self.api, || Reply::Rest { sender, is_sbe: sbe.is_some() });
             core.request_faults = RequestFaults::default();
             if matches!(dispatch, Dispatch::AwaitsCommand) {
-                core.execute();
+                core.execute_soon(self.fairness, self.peer.connection, 1, received_at.into());
             }
             dispatch
         };
@@ -255,17 +264,26 @@ impl RestRequest<'_> {
         }
     }
 
-    /// Waits while the views are too far behind.
-    async fn wait_for_views(&self) {
-        let mut released = None;
-        self.api.gateway.orders(self.thread).hold_back(|| {
-            let (guard, dropped) = oneshot::channel::<()>();
-            released = Some(dropped);
-            guard
-        });
-        if let Some(released) = released {
-            let _ = released.await;
-        }
+    /// Locks the core of its order thread. A command first waits while the views are too far behind.
+    async fn lock_core(&self, is_command: bool) -> OrderGuard<'_> {
+        let released = {
+            // Unlocking delivers the commands that wait for a batch, so the usual request locks only once.
+            let core = self.api.gateway.orders(self.thread);
+            let mut released = None;
+            if is_command {
+                core.hold_back(|| {
+                    let (guard, dropped) = oneshot::channel::<()>();
+                    released = Some(dropped);
+                    guard
+                });
+            }
+            match released {
+                Some(released) => released,
+                None => return core,
+            }
+        };
+        let _ = released.await;
+        self.api.gateway.orders(self.thread)
     }
 
     /// Charges the minimum weight of 1 to an unauthenticated client. Returns the exchange's time, or an error if that is

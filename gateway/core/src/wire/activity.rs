@@ -34,7 +34,7 @@ impl Activity {
     }
 
     #[inline]
-    pub(super) fn record(&self, requests: u64) {
+    pub(crate) fn record(&self, requests: u64) {
         if let Some(on_first_request) = self.on_first_request.get().filter(|_| requests > 0)
             && self.requests.fetch_add(requests, Ordering::Relaxed) == 0
         {

@@ -308,10 +308,9 @@ impl Fairness {
         self.state.lock().busy_since.is_some_and(|since| since.elapsed() > TIME_SLICE)
     }
 
-    /// Records a batch of requests of this connection. Returns whether the gateway is under load.
+    /// Adds a batch of requests of this connection to the load. Returns whether the gateway is under load.
     #[inline]
     pub fn record_requests(&self, connection: u64, requests: usize, now: Instant) -> bool {
-        self.scheduler.activity.record(requests as u64);
         let mut load = self.scheduler.load.lock();
         let load_ends = load.record(connection, requests, now);
         self.state.lock().load_ends = load_ends;

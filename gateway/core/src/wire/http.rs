@@ -25,6 +25,10 @@ pub async fn read_full_body(
     bytes_max: usize,
     body: Body,
 ) -> Result<Vec<u8>, ApiError> {
+    // Most requests have none, and then need no timer.
+    if body.is_end_stream() {
+        return Ok(Vec::new());
+    }
     let reading = timeout(fairness.receive_timeout(), read_body(body, bytes_max));
     let too_late = |_| wrong_body(408, "The body of the request did not arrive in time.");
     let body = reading.await.map_err(too_late)??;

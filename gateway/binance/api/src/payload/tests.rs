@@ -91,7 +91,7 @@ fn a_signature_is_removed_wherever_it_occurs() {
     ];
     for (query, body, payload) in table {
         let found = payload_of_rest(query, body);
-        assert_eq!(found, Some((payload.to_owned(), "x".to_owned())), "{query} | {body}");
+        assert_eq!(found, Some((payload.to_owned(), "x".into())), "{query} | {body}");
     }
 }
 
@@ -117,7 +117,8 @@ fn a_signature_is_percent_decoded() {
         ("", ""),
     ];
     for (sent, decoded) in table {
-        let (_, signature) = payload_of_rest(&format!("signature={sent}"), "").unwrap();
+        let query = format!("signature={sent}");
+        let (_, signature) = payload_of_rest(&query, "").unwrap();
         assert_eq!(signature, decoded, "{sent}");
     }
 }
