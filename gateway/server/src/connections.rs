@@ -5,9 +5,7 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use axum::Router;
 use axum::body::{Body, HttpBody};
-use axum::extract::ConnectInfo;
 use axum::http::header::CONNECTION;
 use axum::http::{HeaderValue, Method, StatusCode};
 use axum::response::Response;
@@ -16,20 +14,20 @@ use gateway_core::error::ApiError;
 use gateway_core::latency::RequestTiming;
 use gateway_core::state::SharedState;
 use gateway_core::wire::fairness::Fault;
-use gateway_core::wire::http::{error_response, json, with_cors};
+use gateway_core::wire::http::{error_response, with_cors};
 use gateway_core::wire::listener::{Accepted, Connection, Peer, Port, Security};
 use gateway_core::wire::threads::Thread;
 use gateway_faults::{Disconnect, Faults, handle_http, is_intercepted};
 use hyper::body::Incoming;
 use hyper::server::conn::http1;
-use hyper::service::{Service, service_fn};
+use hyper::service::service_fn;
 use hyper_util::rt::TokioIo;
-use hyper_util::service::TowerToHyperService;
 use status::SiteRole;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
 use crate::event_source;
+use crate::routes::Routes;
 
 /// The size limit of a request's headers, in addition to that of its query.
 pub(crate) const HEADERS_BYTES_MAX: usize = 32 * 1024;
@@ -41,15 +39,15 @@ const POLL_INTERVAL: Duration = Duration::from_millis(2);
 /// The routes of a port, and the fault injection in front of them if that is enabled.
 #[derive(Clone)]
 pub(crate) struct App {
-    routes: TowerToHyperService<Router>,
+    routes: Routes,
     faults: Option<Arc<Faults>>,
     /// `None` on the fallback server and on lanes.
     gateway: Option<Arc<SharedState>>,
 }
 
 impl App {
-    pub(crate) fn new(routes: Router, faults: Option<Arc<Faults>>) -> App {
-        App { routes: TowerToHyperService::new(routes), faults, gateway: None }
+    pub(crate) fn new(routes: Routes, faults: Option<Arc<Faults>>) -> App {
+        App { routes, faults, gateway: None }
     }
 
     pub(crate) fn of(self, gateway: &Gateway) -> App {
@@ -66,17 +64,14 @@ impl App {
 
     async fn call(&self, peer: &Peer, request: hyper::Request<Incoming>) -> io::Result<Response> {
         let adapt = event_source::adapter(&request);
+        let request = request.map(Body::new);
         let Some(faults) = self.faults.as_ref().filter(|it| is_intercepted(it, peer, &request))
         else {
-            let Ok(response) = self.routes.call(request).await;
-            return Ok(adapt(response));
+            return Ok(adapt(self.routes.call(peer, request).await));
         };
-        let routes = self.routes.clone();
-        let serve = move |request| async move {
-            let Ok(response) = routes.call(request).await;
-            adapt(response)
-        };
-        let handled = Box::pin(handle_http(faults, peer, request.map(Body::new), serve)).await;
+        let (routes, own_peer) = (self.routes.clone(), peer.clone());
+        let serve = move |request| async move { adapt(routes.call(&own_peer, request).await) };
+        let handled = Box::pin(handle_http(faults, peer, request, serve)).await;
         handled.map_err(|Disconnect| io::ErrorKind::ConnectionAborted.into())
     }
 }
@@ -181,7 +176,6 @@ async fn handle_request(
             adapt(error_response(StatusCode::SERVICE_UNAVAILABLE, &ApiError::new(-1034, text)))
         }
         false => {
-            request.extensions_mut().insert(ConnectInfo(peer.clone()));
             if is_reserved_path {
                 request.extensions_mut().insert(app.faults.clone());
             }
@@ -250,10 +244,6 @@ fn head_bytes(request: &hyper::Request<Incoming>) -> usize {
 fn header_bytes(request: &hyper::Request<Incoming>) -> usize {
     let headers = request.headers().iter();
     headers.map(|(name, value)| name.as_str().len() + value.len() + ": \r\n".len()).sum()
-}
-
-pub(crate) async fn healthy() -> Response {
-    json(StatusCode::OK, "{}".to_owned())
 }
 
 pub(crate) async fn stopped(mut stopping: watch::Receiver<bool>) {

@@ -22,7 +22,8 @@ use parking_lot::Mutex;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 
-use crate::connections::{App, HEADERS_BYTES_MAX, accept, healthy, wait_while};
+use crate::connections::{App, HEADERS_BYTES_MAX, accept, wait_while};
+use crate::routes::{Routes, healthy};
 
 /// The gateway counts as blocked when it has had no heartbeat, and the disk has been busy, for this long.
 const BLOCKED_AFTER: Duration = Duration::from_secs(1);
@@ -125,7 +126,14 @@ impl Fallback {
         let port = Port::new(listener, &self.0.lock().options, &Arc::default(), Threads::current());
         let drain_watch = port.drain_watch();
         Box::pin(async move {
-            accept(port, App::new(app, None), HEADERS_BYTES_MAX, until, LAST_REQUESTS_TIME).await;
+            accept(
+                port,
+                App::new(Routes::without_rest_apis(app), None),
+                HEADERS_BYTES_MAX,
+                until,
+                LAST_REQUESTS_TIME,
+            )
+            .await;
             wait_while(DRAIN, || !drain_watch.is_drained()).await;
         })
     }

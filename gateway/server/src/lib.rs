@@ -10,6 +10,7 @@ mod connections;
 mod event_source;
 pub mod fallback;
 mod polling_loop;
+mod routes;
 pub mod server;
 mod sse;
 mod tasks;

@@ -5,22 +5,12 @@ use std::sync::Arc;
 use std::time::Duration;
 use std::{io, net, thread};
 
-use axum::Router;
-use axum::extract::{Request, State};
-use axum::http::StatusCode;
-use axum::middleware::{Next, from_fn_with_state};
-use axum::response::Response;
-use axum::routing::get;
 use gateway_core::Options;
-use gateway_core::error::ApiError;
-use gateway_core::options::Role;
 use gateway_core::state::EventLogError;
-use gateway_core::wire::http::error_response;
 use gateway_core::wire::listener::{LanePorts, Port};
 use gateway_core::wire::threads::Threads;
 use gateway_faults::{Faults, LaneListeners, ServeLane};
 use gateway_fix::Fix;
-use gateway_fix::metrics::Metrics;
 use platform::thread_names;
 use status::WaitStrategy;
 use tokio::net::TcpListener;
@@ -30,7 +20,8 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 
 use crate::apis::Apis;
-use crate::connections::{App, HEADERS_BYTES_MAX, accept, healthy, stopped, wait_while};
+use crate::connections::{App, HEADERS_BYTES_MAX, accept, stopped, wait_while};
+use crate::routes::Routes;
 use crate::{polling_loop, sse, tasks};
 
 /// A load balancer may send requests until the port closes. After a notice, those that are on their way are served.
@@ -147,7 +138,8 @@ async fn serve(
             timer.run().await;
         }
     });
-    let routes = routes(apis, (!fix_ports.is_empty()).then(|| apis.fix.metrics.clone()));
+    let routes =
+        Routes::of_gateway(apis, (!fix_ports.is_empty()).then(|| apis.fix.metrics.clone()));
     let port = Port::new(listener, &gateway.options, &gateway.scheduler, threads);
     let (stopping, drain_watch) = (gateway.stopping.clone(), port.drain_watch());
     let head_bytes_max = gateway.options.request_bytes_max + HEADERS_BYTES_MAX;
@@ -190,7 +182,7 @@ async fn serve(
 fn serve_lanes(
     faults: &Faults,
     api: Arc<Fix>,
-    routes: Router,
+    routes: Routes,
     lanes: LanePorts,
     roles: Vec<gateway_fix::Role>,
     head_bytes_max: usize,
@@ -211,40 +203,4 @@ fn serve_lanes(
             })
         });
     faults.serve_lanes_with(serve, fix_ports);
-}
-
-fn routes(apis: &Apis, fix_metrics: Option<Metrics>) -> Router {
-    let role = apis.gateway.options.role;
-    let routes = Router::new()
-        .route("/healthz", get(healthy))
-        .merge(gateway_admin::routes(&apis.gateway, &apis.spot, fix_metrics))
-        .merge(sse::routes(apis))
-        .merge(binance_futures::routes().with_state(Arc::clone(&apis.futures)))
-        .merge(
-            binance_spot::routes()
-                .route_layer(from_fn_with_state(
-                    Arc::clone(&apis.futures),
-                    binance_futures::streams::by_host,
-                ))
-                .with_state(Arc::clone(&apis.spot)),
-        );
-    match role {
-        Role::All => routes,
-        Role::Api | Role::Streams => routes.layer(from_fn_with_state(role, within_role)),
-    }
-}
-
-/// Rejects requests that are for gateways of another role.
-async fn within_role(State(role): State<Role>, request: Request, next: Next) -> Response {
-    let needed = match (request.uri().path().split('/').nth(1), role) {
-        (Some("healthz" | "readyz" | "metrics" | "openapi.yaml" | "asyncapi.yaml"), _) => None,
-        (Some("" | "page"), _) => Some("all"),
-        (Some("ws" | "stream" | "public" | "market"), role) => {
-            (role == Role::Api).then_some("streams or all")
-        }
-        (_, role) => (role == Role::Streams).then_some("api or all"),
-    };
-    let Some(needed) = needed else { return next.run(request).await };
-    let text = format!("This gateway does not serve that: use one with the role {needed}.");
-    error_response(StatusCode::NOT_FOUND, &ApiError::new(-1020, text))
 }

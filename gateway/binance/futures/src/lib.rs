@@ -31,7 +31,7 @@ use gateway_core::Gateway;
 pub use actions::too_many_futures_orders;
 pub use endpoints::FUTURES;
 pub use rejection::of_any_command;
-pub use routes::{has_path, routes};
+pub use routes::{has_path, is_rest_path, routes};
 
 /// Adds the futures API to a gateway.
 pub fn register(gateway: &Arc<Gateway>) -> Arc<Api> {

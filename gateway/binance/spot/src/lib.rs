@@ -45,7 +45,7 @@ pub use executions::ResponseKind;
 pub use expect::{CommandResult, Expect};
 use listen_keys::ListenKeyStreams;
 pub use order_handler::OrderHandler;
-pub use router::routes;
+pub use router::{is_rest_path, routes};
 pub use stock_account::write_stock_accounts;
 pub use trading::readers;
 use users::socket_subscriptions::SocketSubscriptions;

@@ -8,7 +8,11 @@ use axum::routing::any;
 use binance_api::Api;
 use binance_api::routes::{rest_route, socket_api_route, streams_route};
 
-/// Returns the WebSocket and stream routes. All other paths go to REST.
+pub fn is_rest_path(path: &str) -> bool {
+    ["/api/", "/sapi/", "/feed/"].iter().any(|prefix| path.starts_with(prefix))
+}
+
+/// Returns the WebSocket and stream routes. The REST API gets the paths that no route has, and explains the error.
 pub fn routes() -> Router<Arc<Api>> {
     Router::new()
         .route("/ws-api/v3", any(socket_api_route))
