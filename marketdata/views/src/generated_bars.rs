@@ -12,7 +12,7 @@ use rustc_hash::FxHashMap;
 use crate::bar::Bar;
 use crate::hours::Hours;
 
-/// The bars in each of the cache's two generations. Both together take up to 92 MB.
+/// The bars in each of the cache's two generations. Both together take up to 88 MB.
 const GENERATION_BARS_MAX: usize = if cfg!(test) { 16 } else { 200_000 };
 
 /// All instruments share it, so that it has one limit.
@@ -81,8 +81,38 @@ type Key = (u64, Range<Stamp>);
 /// When `recent` is full it replaces `older`, so the bars that were not read in that time are dropped.
 #[derive(Default)]
 struct Cache {
-    recent: FxHashMap<Key, Option<Bar>>,
-    older: FxHashMap<Key, Option<Bar>>,
+    recent: Generation,
+    older: Generation,
+}
+
+/// Bars in the order in which they were added. Clients poll the same candles again and again, so the bar that they
+/// need next usually follows the last one. Finding it there saves a cache miss in the map and another in the list.
+#[derive(Default)]
+struct Generation {
+    bars: Vec<(Key, Option<Bar>)>,
+    indexes: FxHashMap<Key, usize>,
+    after_last_read: usize,
+}
+
+impl Generation {
+    fn get(&mut self, key: &Key) -> Option<Option<Bar>> {
+        let index = match self.bars.get(self.after_last_read) {
+            Some((next, _)) if next == key => self.after_last_read,
+            _ => *self.indexes.get(key)?,
+        };
+        self.after_last_read = index + 1;
+        Some(self.bars[index].1)
+    }
+
+    fn push(&mut self, key: Key, bar: Option<Bar>) {
+        self.indexes.insert(key.clone(), self.bars.len());
+        self.bars.push((key, bar));
+    }
+
+    fn clear(&mut self) {
+        self.bars.clear();
+        self.indexes.clear();
+    }
 }
 
 fn cache() -> MutexGuard<'static, Cache> {
@@ -92,19 +122,19 @@ fn cache() -> MutexGuard<'static, Cache> {
 impl Cache {
     fn get(&mut self, key: &Key) -> Option<Option<Bar>> {
         if let Some(bar) = self.recent.get(key) {
-            return Some(*bar);
+            return Some(bar);
         }
-        let bar = *self.older.get(key)?;
+        let bar = self.older.get(key)?;
         self.insert(key.clone(), bar);
         Some(bar)
     }
 
     fn insert(&mut self, key: Key, bar: Option<Bar>) {
-        if self.recent.len() >= GENERATION_BARS_MAX {
+        if self.recent.bars.len() >= GENERATION_BARS_MAX {
             std::mem::swap(&mut self.recent, &mut self.older);
             self.recent.clear();
         }
-        self.recent.insert(key, bar);
+        self.recent.push(key, bar);
     }
 }
 

@@ -12,6 +12,9 @@ use super::fields::PriceClock;
 use crate::endpoint::Call;
 use crate::history_query::{HistoryResponse, point_after};
 
+/// With room for this much per candle, a response is not copied while it grows.
+const USUAL_ROW_BYTES: usize = 192;
+
 /// Returns the candles of an interval in a time zone, which is given in minutes east of UTC.
 pub fn candles_of(
     views: &Views,
@@ -76,11 +79,13 @@ pub fn candles_in_slices(
 }
 
 fn candle_rows(unit: TimeUnit, candles: &[Candle], offset: Amount) -> String {
-    Json::list(unit, |json| {
+    let mut json = Json::with_capacity(candles.len() * USUAL_ROW_BYTES, unit);
+    json.array(|json| {
         for candle in candles {
             json.array(|json| row(json, candle, offset));
         }
-    })
+    });
+    json.finish()
 }
 
 pub fn interval(text: &str) -> Result<Interval, ApiError> {
