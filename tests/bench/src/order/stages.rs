@@ -57,7 +57,7 @@ pub(super) const STAGES: &[Stage] = &[
     Stage {
         name: "response and user data",
         paths: &[
-            "PendingRequest>::respond",
+            "PendingRequest::respond",
             "binance_spot::users",
             "binance_spot::feeds",
             "binance_spot::reports",
@@ -76,10 +76,9 @@ const CALLERS_MAX: usize = 16;
 /// Returns the instructions of each stage, or nothing if the program has no symbols.
 pub(super) fn by_stage(threads: &[ThreadProfile<'_>]) -> BTreeMap<&'static str, u64> {
     let is_view_thread = |thread: &ThreadProfile<'_>| {
-        thread
-            .functions
-            .iter()
-            .any(|(name, function)| name.ends_with(VIEW_THREAD_FUNCTION) && function.own > 0)
+        thread.functions.iter().any(|(name, function)| {
+            path_of(name).ends_with(VIEW_THREAD_FUNCTION) && function.own > 0
+        })
     };
     let mut stages = BTreeMap::new();
     if !threads.iter().any(is_view_thread) {
@@ -117,7 +116,13 @@ fn divide(thread: &ThreadProfile<'_>, stages: &mut BTreeMap<&'static str, u64>) 
     *stages.entry(OTHER).or_default() += unassigned.values().sum::<u64>();
 }
 
+/// The name of a method has its type in angle brackets.
+fn path_of(function: &str) -> String {
+    function.replace(['<', '>'], "")
+}
+
 fn stage_of(function: &str) -> Option<&'static str> {
+    let function = path_of(function);
     let is_named = |stage: &&Stage| stage.paths.iter().any(|path| function.contains(path));
     STAGES.iter().find(is_named).map(|stage| stage.name)
 }
@@ -131,7 +136,8 @@ mod tests {
         let orders = "fn=engine::apply\n0 100\ncfn=memcpy\ncalls=1 0\n0 30\n\
                       fn=bus::events::poll\n+1 7\ncfn=memcpy\ncalls=2 0\n* 10\n\
                       fn=memcpy\n0 40\nfn=start\n0 1\ntotals: 148\n";
-        let views = "fn=gateway_core::ViewCore::pump\n0 5\nfn=bus::events::poll\n0 6\ntotals: 11\n";
+        let views =
+            "fn=<gateway_core::ViewCore>::pump\n0 5\nfn=bus::events::poll\n0 6\ntotals: 11\n";
         let threads = [orders, views].map(|text| ThreadProfile::parse(text).unwrap());
         let expected = [("matching engine", 130), (OTHER, 1), ("read the events", 17), (VIEWS, 11)];
         assert_eq!(by_stage(&threads), BTreeMap::from(expected));
