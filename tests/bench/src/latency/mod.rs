@@ -1,4 +1,4 @@
-//! `bench latency`: the README's table. It times a bot's orders and trades on the demo, beside a server that only echoes.
+//! `bench latency`: the README's table. It times a bot's orders and trades on the demo, beside servers that only echo.
 //!
 //! Each run starts a new demo, and trades its quiet symbol with its two ordinary keys, whose requests enter the request
 //! log. The setups take turns, so that all see the same state of the machine.
@@ -41,17 +41,22 @@ pub struct Arguments {
 /// A row of the table.
 struct Setup {
     name: &'static str,
-    /// `None` for the echo server.
-    mode: Option<demo::Mode>,
+    server: Server,
 }
 
-const SETUPS: [Setup; 4] = [
-    Setup { name: "bare echo server", mode: None },
-    Setup { name: "`serve --demo`", mode: Some(demo::Mode::Default) },
-    Setup { name: "with `--low-latency`", mode: Some(demo::Mode::LowLatency) },
+enum Server {
+    Echo { syncs: bool },
+    Demo(demo::Mode),
+}
+
+const SETUPS: [Setup; 5] = [
+    Setup { name: "an echo server that syncs first", server: Server::Echo { syncs: true } },
+    Setup { name: "`serve --demo`", server: Server::Demo(demo::Mode::Default) },
+    Setup { name: "with `--low-latency`", server: Server::Demo(demo::Mode::LowLatency) },
+    Setup { name: "an echo server", server: Server::Echo { syncs: false } },
     Setup {
         name: "with `--low-latency --set log.durability=memory`",
-        mode: Some(demo::Mode::InMemory),
+        server: Server::Demo(demo::Mode::InMemory),
     },
 ];
 
@@ -98,7 +103,13 @@ fn measure(
     if [client_core, server_core].into_iter().any(|core| platform::reservations::count(core) > 0) {
         return Err("an exchange with --low-latency is running: stop it".into());
     }
-    let Some(mode) = setup.mode else { return echo::measure(flow, client_core, server_core) };
+    let mode = match setup.server {
+        Server::Echo { syncs } => {
+            let log = syncs.then(echo::Log::create).transpose()?;
+            return echo::measure(flow, log, client_core, server_core);
+        }
+        Server::Demo(mode) => mode,
+    };
     let demo = Demo::start(arguments.program.as_deref(), mode)?;
     let record = client::run(flow, &demo.market, demo.connect()?, client_core)?;
     demo.check_after(flow.requests())?;
