@@ -21,7 +21,7 @@ enum Arguments {
     Futures(futures_bench::Arguments),
     /// Three nodes that share one log, beside one that is alone; and the outages of the drills
     Cluster(cluster_bench::Arguments),
-    /// The time of a bot's order and trade on the demo, with and without --low-latency, beside an echo server
+    /// The time of a bot's order and trade on the demo, with and without --low-latency, beside echo servers
     Latency(latency::Arguments),
     /// Instructions per order of the whole server, by stage and protocol
     Order(order::Arguments),

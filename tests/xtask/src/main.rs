@@ -54,7 +54,7 @@ usage: cargo xtask <what>
   bench engine [...]           the engine, its book, the full pipeline, a naive book and the books of
                                others, side by side
   bench order [...]            instructions per order of the whole server, by stage and protocol; needs valgrind
-  bench latency [...]          the README's table: a bot's orders on the demo, beside an echo server
+  bench latency [...]          a bot's orders on the demo, beside echo servers
   bench futures|cluster|peak|day|close|restart|backtest|reads|wires [...]
                                release benchmarks; further arguments go to the bench
   bench operations a|b|c FILE  writes an operation file, for `outcry bench engine --ops`

@@ -1,4 +1,4 @@
-//! `bench latency`: the README's table. It times a bot's orders and trades on the demo, beside servers that only echo.
+//! `bench latency`: the manual's table of latencies. It times a bot's orders and trades on the demo, beside servers that only echo.
 //!
 //! Each run starts a new demo, and trades its quiet symbol with its two ordinary keys, whose requests enter the request
 //! log. The setups take turns, so that all see the same state of the machine.
