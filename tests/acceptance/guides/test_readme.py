@@ -16,35 +16,36 @@ from support.wait import until
 
 PAGE = "README.md"
 # A new example on the page fails here, until it has a name and a test.
-SERVE, SECOND_TERMINAL, BOT, DRILL, SERVE_FEEDS, SUBSCRIBE, CERTIFY, EXEC, PYTEST, BACKTEST = (
-    text.replace("cargo run -- ", "outcry ")
-    for _, text in blocks(PAGE, "sh")
-    if not re.search("cargo test|pip install", text)
+SERVE, _, SET_UP, BOT, DRILL, SUBSCRIBE, PYTEST = (
+    text.replace("cargo run -- ", "target/debug/outcry ") for _, text in blocks(PAGE, "sh")
 )
+_, SECOND_TERMINAL = SET_UP.splitlines(keepends=True)
+FROM_A_CLONE = block("docs/start/install.md", "sh", "clone")
 
 
 @pytest.fixture(autouse=True)
 def built_clone(binary, terminal):
-    """The folder has what a clone has after the first command. Our Python package is not installed."""
+    """The folder has what a clone has after the first command. Neither the program nor its package is installed."""
     (terminal.folder / "target/debug").mkdir(parents=True)
     (terminal.folder / "target/debug/outcry").symlink_to(binary)
+    (terminal.folder / "bin/outcry").unlink()
     (terminal.folder / "packages").symlink_to(ROOT / "packages")
-    del terminal.env["PYTHONPATH"]
-    terminal.env.pop("PYTEST_ADDOPTS", None)
+    for variable in ["PYTHONPATH", "PYTEST_ADDOPTS", "OUTCRY_BINARY"]:
+        terminal.env.pop(variable, None)
 
 
 @pytest.mark.parametrize("shell", ["bash", "zsh"])
-def test_the_blocks_work_in_their_order(shell, binary, terminal, tmp_path_factory):
+def test_the_blocks_work_in_their_order(shell, terminal, capfd):
     if shutil.which(shell) is None:
         skip(shell, "it is not installed; `.ci/tools --all` installs it")
 
     def paste(commands):
-        return run(shell, "-ec", commands, cwd=terminal.folder, env=terminal.env)
+        return run(shell, "-ec", SECOND_TERMINAL + commands, cwd=terminal.folder, env=terminal.env)
 
-    with terminal.serve(SERVE) as exchange:
-        assert paste(SECOND_TERMINAL + "command -v outcry") == f"{terminal.folder}/target/debug/outcry\n"
-        assert paste(SECOND_TERMINAL + BOT) == block(PAGE, "text", "bot")
-        first_key = exchange.env["KEY_A"]
+    with terminal.serve(SERVE):
+        assert paste(BOT) == block(PAGE, "text", "bot")
+        first_terminal = "".join(capfd.readouterr())
+        assert_printed(block(PAGE, "text", "start").replace("8080", "…"), first_terminal)
         # The full load would leave no CPU for the tests that run beside this one.
         line = DRILL if IS_SOAK else DRILL.replace("5000", "1000")
         drill = run_failover(*in_shell(line, shell), cwd=terminal.folder, env=terminal.env)
@@ -52,43 +53,55 @@ def test_the_blocks_work_in_their_order(shell, binary, terminal, tmp_path_factor
         assert_printed("\n".join(table), drill.printed)
         if drill.report["isPassed"]:
             assert_printed(verdict, drill.printed)
+        assert_printed(block(PAGE, "text", "subscription"), paste(SUBSCRIBE))
+        (terminal.folder / "test_timeout.py").write_text(block(PAGE, "python"))
+        assert "1 passed" in paste(PYTEST)
+
+
+def test_the_subscription_has_both_venues_after_a_start_with_the_feed(binary, terminal, tmp_path_factory):
+    def paste(commands):
+        return run("bash", "-ec", SECOND_TERMINAL + commands, cwd=terminal.folder, env=terminal.env)
+
+    def synced_venues():
+        return set(re.findall(r'"v":"(\w+)".*"st":"synced".*}}\n', paste(SUBSCRIBE)))
+
+    with terminal.serve(SERVE) as exchange:
+        first_key = exchange.env["KEY_A"]
     with (
         demo(binary, tmp_path_factory.mktemp("source")) as source,
         mock_venue() as bitget,
         terminal.serve(
-            SERVE_FEEDS, binance=(source.env["BASE_WS"], source.env["BASE_HTTP"]), bitget=bitget.urls
+            f"{SERVE.strip()} --feed BTCUSDT",
+            binance=(source.env["BASE_WS"], source.env["BASE_HTTP"]),
+            bitget=bitget.urls,
         ) as exchange,
     ):
         assert exchange.env["KEY_A"] == first_key, "the second terminal has outdated keys"
+        until(lambda: {"binance", "bitget"} <= synced_venues(), "the books of both venues")
 
-        def both_venues():
-            printed = paste(SECOND_TERMINAL + SUBSCRIBE)
-            return {"binance", "bitget"} <= set(re.findall(r'"v":"(\w+)".*"st":"synced".*}}\n', printed)) and printed
 
-        assert_printed(block(PAGE, "text", "subscription"), until(both_venues, "the books of both venues"))
+def test_the_commands_of_the_manual_work_in_a_clone(terminal):
+    def paste(commands):
+        return run("bash", "-ec", FROM_A_CLONE + commands, cwd=terminal.folder, env=terminal.env)
+
+    (terminal.folder / "test_maker.py").write_text(block("docs/guides/market-maker.md", "python"))
+    with terminal.serve(SERVE):
+        assert "1 passed" in paste(SECOND_TERMINAL + "pytest test_maker.py")
         paste("outcry move SOLUSDT -1%; outcry requests --once; outcry deposit USDT=1; outcry fault list")
-        assert_printed(block(PAGE, "text", "certify"), paste(f"{SECOND_TERMINAL}! {CERTIFY}"))
-        assert float(paste(EXEC).splitlines()[-1]) > 0
-        (terminal.folder / "test_timeout.py").write_text(block(PAGE, "python"))
-        assert "1 passed" in paste(SECOND_TERMINAL + PYTEST)
-        printed = paste(BACKTEST)
-    assert_printed(block(PAGE, "text", "backtest"), printed)
-    assert "Fees" in printed
+    printed = paste("! outcry certify --only timeout-placed -- python3 clients/examples/retry_bot.py")
+    assert_printed("timeout-placed…FAILED…has open orders to buy 0.002 BTC; without the fault, 0.001", printed)
+    printed = paste(
+        "cd clients/examples; outcry backtest BTCUSDT_1h.csv --from 2024-03-01 --report ../../result.html"
+        " -- python3 crossover_bot.py"
+    )
     assert "Warning" not in printed
     assert "made-up prices" in printed
     assert "made-up prices" in (terminal.folder / "result.html").read_text()
 
 
-def test_the_test_of_a_guide_passes_after_the_set_up(terminal):
-    (terminal.folder / "test_maker.py").write_text(block("docs/guides/market-maker.md", "python"))
-    with terminal.serve(SERVE):
-        commands = SECOND_TERMINAL + "pytest test_maker.py"
-        assert "1 passed" in run("bash", "-ec", commands, cwd=terminal.folder, env=terminal.env)
-
-
-def test_the_three_uses_work_on_stocks_with_the_changes_that_the_page_names(terminal):
+def test_the_three_uses_work_on_stocks(terminal):
     def for_stocks(commands):
-        return (SECOND_TERMINAL + commands).replace("outcry-data", "outcry-stocks")
+        return (FROM_A_CLONE + SECOND_TERMINAL + commands).replace("outcry-data", "outcry-stocks")
 
     def paste(commands):
         return run("bash", "-ec", for_stocks(commands), cwd=terminal.folder, env=terminal.env)
