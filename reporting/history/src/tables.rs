@@ -74,7 +74,8 @@ pub const ORDERS: Table = Table {
         text("time_in_force", "GTC, IOC, FOK, DAY, GTD, OPG, CLS"),
         text(
             "status",
-            "NEW, PARTIALLY_FILLED, PENDING_NEW: open; FILLED, CANCELED, EXPIRED, EXPIRED_IN_MATCH, REJECTED",
+            "NEW, PARTIALLY_FILLED or PENDING_NEW while the order is open; then FILLED, CANCELED, \
+            EXPIRED, EXPIRED_IN_MATCH or REJECTED",
         ),
         number("price", "limit price; 0: none"),
         number("stop_price", "0: none"),
@@ -94,9 +95,9 @@ pub const ORDERS: Table = Table {
         time("working_since", "since when it trades or rests; NULL while it waits").nullable(),
         text("close_reason", "why it was closed without being filled").nullable(),
         text("refusal", "why it was rejected on activation, as in `rejections`").nullable(),
-        integer("order_list_id", "the list that it is of").nullable(),
-        integer("strategy_id", "its owner's mark").nullable(),
-        integer("strategy_type", "its owner's mark").nullable(),
+        integer("order_list_id", "the order list that it belongs to").nullable(),
+        integer("strategy_id", "a label that the client sent with the order").nullable(),
+        integer("strategy_type", "a label that the client sent with the order").nullable(),
         number("iceberg_quantity", "the part that the book shows; 0: all"),
         integer("trailing_delta", "basis points").nullable(),
         time("trailing_since", "since when a trailing stop follows the price").nullable(),
@@ -133,16 +134,17 @@ pub const IS_LIST_OPEN: &str = "NOT is_done";
 pub const EXECUTIONS: Table = Table {
     name: "executions",
     since: 1,
-    about: "One owner's side of a trade: two rows for each trade. What the insurance account takes over \
-            from a liquidation has one row here, and none in `trades`.",
+    about: "One account's side of a trade, so each trade has two rows. When the insurance \
+            account takes over a liquidated position, the takeover has one row here and none in \
+            `trades`.",
     columns: &[
         ACCOUNT,
         SYMBOL,
-        integer("trade_id", "counts by symbol"),
+        integer("trade_id", "id of the trade; each symbol has its own ids"),
         flag("is_maker", "its order rested in the book"),
         integer("order_id", "the owner's order"),
-        integer("order_list_id", "the list that the order is of").nullable(),
-        integer("execution_id", "counts the changes of orders by symbol"),
+        integer("order_list_id", "the order list that the order belongs to").nullable(),
+        integer("execution_id", "id of this order update; each symbol has its own ids"),
         text("side", "BUY, SELL"),
         number("price", "of one unit of the base asset"),
         number("quantity", "of the base asset"),
@@ -283,7 +285,8 @@ pub const CANDLES: Table = Table {
 pub const DAILY: Table = Table {
     name: "daily",
     since: 1,
-    about: "What an account did on an instrument in one day: its trading date, or else UTC.",
+    about: "What an account did on an instrument in one day. The day is the instrument's trading \
+            date if it has one, and otherwise the UTC date.",
     columns: &[
         text("day", "as in 2026-12-24"),
         ACCOUNT,
@@ -297,19 +300,22 @@ pub const DAILY: Table = Table {
         amount("sold_quote", "received for it, of the quote asset"),
         amount(
             "commission_base",
-            "deducted from what was bought; what the BNB balance paid is in `executions`",
+            "commission deducted from the base asset that was bought. Commission paid from the \
+             BNB balance is in `executions`",
         ),
         amount(
             "commission_quote",
-            "paid in the quote asset, by sales, and by purchases of stocks or with `fees.asset = \"quote\"`; on a contract, by both sides",
+            "commission paid in the quote asset. Sales pay it. Purchases pay it on stocks, on \
+             contracts, and with `fees.asset = \"quote\"`",
         ),
         number("bought_lowest", "lowest price of a purchase; 0: none"),
         number("bought_highest", "highest price of a purchase; 0: none"),
         number("sold_lowest", "lowest price of a sale; 0: none"),
         number("sold_highest", "highest price of a sale; 0: none"),
         amount("realized_profit", "on a contract, before commission").of_contracts(),
-        amount("funding", "on a contract: received less paid").of_contracts(),
-        amount("insurance", "on a contract: insurance cover less liquidation fees").of_contracts(),
+        amount("funding", "on a contract: funding received minus funding paid").of_contracts(),
+        amount("insurance", "on a contract: losses that insurance covered, minus liquidation fees")
+            .of_contracts(),
         integer("liquidations", "on a contract: how many").of_contracts(),
     ],
     key: &["day", "account", "symbol"],
@@ -320,7 +326,8 @@ pub const DAILY: Table = Table {
 pub const DAILY_REJECTIONS: Table = Table {
     name: "daily_rejections",
     since: 1,
-    about: "The number of rejections for a reason in one day: the trading date if all instruments have one, or else UTC.",
+    about: "The number of rejections for one reason in one day. The day is the trading date if \
+            all instruments have trading days, and otherwise the UTC date.",
     columns: &[
         text("day", "as in 2026-12-24"),
         text("reason", "as in `rejections`"),
@@ -387,7 +394,7 @@ pub const PREVENTED_MATCHES: Table = Table {
     about: "Two orders that did not trade because one owner or trade group has both.",
     columns: &[
         SYMBOL,
-        integer("prevented_match_id", "counts by symbol, from 0"),
+        integer("prevented_match_id", "id of the match; each symbol counts from 0"),
         text("mode", "the self-trade prevention mode that decided"),
         number("price", "at which they would have traded"),
         integer("maker_order_id", "the order that rested"),
@@ -414,13 +421,13 @@ pub const AMENDMENTS: Table = Table {
     about: "A reduction of an order's quantity in place.",
     columns: &[
         integer("order_id", "the order"),
-        integer("execution_id", "counts the changes of orders by symbol"),
+        integer("execution_id", "id of this order update; each symbol has its own ids"),
         ACCOUNT,
         SYMBOL,
         number("quantity_before", "of the base asset"),
         number("quantity", "of the base asset"),
-        text("client_order_id_before", "the id that it had"),
-        text("client_order_id", "the id that it has since"),
+        text("client_order_id_before", "the client order id before the amendment"),
+        text("client_order_id", "the client order id after the amendment"),
         time("time", "of the change"),
         SEQUENCE,
     ],
@@ -456,11 +463,11 @@ pub const TRADING_DAYS: Table = Table {
         text("day", "the trading date, as in 2026-12-18"),
         SYMBOL,
         flag("is_current", "it runs now, or opens next"),
-        time("began", "the end of the day before it"),
+        time("began", "when the previous trading day ended"),
         time("ended", "when the exchange ended it").nullable(),
         number("open", "the official open").nullable(),
         number("close", "the official close").nullable(),
-        integer("trades", "their number"),
+        integer("trades", "number of trades"),
         amount("volume", "of the base asset"),
         amount("quote_volume", "of the quote asset"),
         integer("first_trade_id", "0 without trades"),
@@ -504,7 +511,8 @@ pub const ACCOUNTS: Table = Table {
 pub const PROGRESS: Table = Table {
     name: "progress",
     since: 1,
-    about: "One row: the progress of the tables. All of them change together with it.",
+    about: "A single row that says how much of the log the tables contain. It is updated in the \
+            same transaction as the other tables.",
     columns: &[
         text("log_id", "id of the exchange's log, 32 hexadecimal digits"),
         integer("schema_version", "version of these tables"),

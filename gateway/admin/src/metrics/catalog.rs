@@ -17,25 +17,25 @@ const NODE: Group = &[
     ("build_info", "1, with the label `version`"),
     ("up", "0 after the node has failed"),
     ("disk_full", "1 while nothing can be written"),
-    ("disk_short", "1 while only cancels fit"),
+    ("disk_short", "1 while the disk is so full that the remaining space is reserved for cancels"),
     ("disk_stalled", "1 once a write or sync has hung for 5 seconds"),
     ("data_missing", "1 while the data folder or the log is deleted or moved"),
     ("node_warnings", "Faults that /readyz lists while the node is ready"),
     ("disk_free_bytes", "Free space on the data folder's file system"),
     ("disk_size_bytes", "Size of the data folder's file system"),
     ("log_bytes_total", "Position in the log, by `stage`: appended, committed, applied, published"),
-    ("log_commands_total", "Last command, by `stage`"),
+    ("log_commands_total", "Sequence number of the last command that has reached each `stage`"),
     ("clock_apart_seconds", "How far log time is ahead of the clock"),
 ];
 
 const CLIENTS: Group = &[
     ("sockets", "Open sockets of all kinds"),
-    ("sockets_max", "Limit of open sockets"),
+    ("sockets_max", "Maximum number of open sockets allowed"),
     ("sockets_opened_total", "Sockets that were opened"),
     ("connections", "Open WebSockets and streams over HTTP"),
-    ("connections_max", "Limit of connections"),
+    ("connections_max", "Maximum number of connections allowed"),
     ("pending_requests", "Requests that wait for the engine"),
-    ("pending_requests_max", "Limit of pending requests"),
+    ("pending_requests_max", "Maximum number of pending requests allowed"),
     ("unsent_bytes", "Output that clients have not read yet"),
     ("unread_bytes", "Input of incomplete requests"),
     ("bans", "Banned clients"),
@@ -58,7 +58,7 @@ const TRADING: Group = &[
     ("stage_seconds", "Histogram of order latency, by `stage`"),
     (
         "view_lag_commands",
-        "How far queries and market data are behind; above a limit, new orders wait",
+        "Commands not yet visible in queries and market data. Above a limit, new orders wait",
     ),
     ("order_books_wrong", "Symbols whose order-by-order book is not published because of a bug"),
 ];
@@ -68,7 +68,7 @@ const CLUSTER: Group = &[
     ("cluster_leads", "1 on the leader"),
     ("cluster_link_up", "1 while the link to `node` is up"),
     ("cluster_link_encrypted", "1 while the link to `node` is up and encrypted"),
-    ("cluster_split", "1 while another node has another history and leader"),
+    ("cluster_split", "1 while another node has a different log history and a leader of its own"),
     ("cluster_rejected_nodes", "Rejected nodes, such as duplicates"),
     ("cluster_behind_commands", "Committed commands not yet executed here"),
     ("cluster_elections_total", "Leaders seen since startup"),
@@ -76,8 +76,14 @@ const CLUSTER: Group = &[
     ("site_is_standby", "1 on a standby"),
     ("site_fenced", "1 after another site has taken over"),
     ("site_split", "1 while another site was promoted too"),
-    ("standby_following", "Standbys that follow the log; on a standby, 1 while it does"),
-    ("standby_lag_seconds", "Time of trading that `standby` may lack"),
+    (
+        "standby_following",
+        "Number of standbys that follow the log. On a standby, 1 while it follows its primary",
+    ),
+    (
+        "standby_lag_seconds",
+        "Seconds of the most recent trading that `standby` may not have on disk yet",
+    ),
     ("standby_behind_commands", "Commands that `standby` lacks"),
     ("standby_late", "1 while the lag exceeds `standby.lag_max_ms`"),
 ];
@@ -104,7 +110,10 @@ const FEEDS: Group = &[
     ("feed_synced", "1 while the book is synced, by `venue`, `market` and `symbol`"),
     ("feed_fresh", "1 while `channel` arrives on time: book, trades or mark"),
     ("feed_lag_seconds", "Receive time minus event time of the last message"),
-    ("feed_delay_seconds", "The lag above its lowest recent value"),
+    (
+        "feed_delay_seconds",
+        "`feed_lag_seconds` minus its lowest recent value, which removes the clock offset",
+    ),
     ("feed_obi", "Imbalance of a synced book, by `levels`"),
     ("feed_messages_total", "Messages from the venue"),
     ("feed_gaps_total", "Gaps in the venue's messages"),
@@ -117,7 +126,7 @@ const PROCESS: Group = &[
     ("process_resident_memory_bytes", "Resident memory, including mapped parts of the logs"),
     ("process_virtual_memory_bytes", "Size of the address space; only on Linux"),
     ("process_open_fds", "Open file descriptors; only on Linux"),
-    ("process_max_fds", "Limit of open file descriptors"),
+    ("process_max_fds", "Maximum number of open file descriptors allowed"),
     ("process_threads", "Threads; only on Linux"),
 ];
 
