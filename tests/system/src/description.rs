@@ -75,7 +75,7 @@ fn every_route_is_described_and_no_other() {
     // The routes of the web UI and of WebSockets are not described. All others are in the tables above.
     let routers = [
         "gateway/admin/src/routes.rs",
-        "gateway/server/src/server.rs",
+        "gateway/server/src/routes.rs",
         "gateway/server/src/sse.rs",
         "gateway/binance/spot/src/router.rs",
     ]
