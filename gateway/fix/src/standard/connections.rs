@@ -17,7 +17,7 @@ use rustc_hash::FxHashMap;
 use super::early_messages::EarlyMessages;
 use super::log_budget::LogBudget;
 use super::market_data_sender::MarketDataSender;
-use super::shared::ByAccount;
+use super::shared::{ByAccount, concerns_no_session};
 use crate::Role;
 use crate::market_data::Service;
 use crate::session::STOP_HEADLINE;
@@ -179,15 +179,6 @@ impl Connections {
             .filter(|it| is_revoked(&it.admitted.caller, Role::MarketData));
         market_data.for_each(|it| it.log_out(KEY_REVOKED, Close::KeyRevoked));
     }
-}
-
-/// These are more than half of all events.
-#[inline]
-pub(super) const fn concerns_no_session(event: &Event) -> bool {
-    matches!(
-        event,
-        Event::CommandBegan(_) | Event::BalanceChanged(_) | Event::BookChanged(_) | Event::Trade(_)
-    )
 }
 
 const KEY_REVOKED: &str = "-2015 The API key is no longer valid.";

@@ -12,8 +12,7 @@ use protocol::event::CommandBegan;
 use protocol::fix_session::{FixSessionAction, FixSessionUpdate};
 use protocol::{Event, Stamp};
 
-use super::connections::concerns_no_session;
-use super::shared::{ByAccount, Shared, State};
+use super::shared::{ByAccount, Shared, State, concerns_no_session};
 use crate::session::machine_time;
 
 /// The standard connections of one order thread.

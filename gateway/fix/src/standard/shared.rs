@@ -9,7 +9,7 @@ use fix_sessions::{Clocks, CompIds, Connection, StatusSubscriptions, Store, Tran
 use gateway_core::state::OrderCore;
 use gateway_core::wire::outbox::{Close, Outbox};
 use parking_lot::{Mutex, MutexGuard};
-use protocol::{AccountId, Stamp};
+use protocol::{AccountId, Event, Stamp};
 use rustc_hash::FxHashMap;
 
 use super::numbering::Numbering;
@@ -212,4 +212,13 @@ impl Shared {
         self.lock().connection.close();
         self.outbox().close(reason);
     }
+}
+
+/// These are more than half of all events.
+#[inline]
+pub(super) const fn concerns_no_session(event: &Event) -> bool {
+    matches!(
+        event,
+        Event::CommandBegan(_) | Event::BalanceChanged(_) | Event::BookChanged(_) | Event::Trade(_)
+    )
 }
