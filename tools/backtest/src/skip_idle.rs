@@ -177,7 +177,7 @@ impl Controller {
         let pacer = &self.gateway.scheduler.pacer;
         pacer
             .idle_count()
-            .is_some_and(|count| self.control.tree.is_asleep() && pacer.idle_count() == Some(count))
+            .is_some_and(|count| self.control.is_asleep() && pacer.idle_count() == Some(count))
     }
 
     /// Called while all is idle. `postponed` is how long ago this step was first tried.

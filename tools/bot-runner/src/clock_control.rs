@@ -28,7 +28,9 @@ pub struct ClockControl {
     pub tree: ProcessTree,
     guard: Option<u32>,
     supervisors: Supervisors,
-    /// The responses of other servers that are no longer waited for.
+    /// The responses of other servers that the bot awaited when it was last found asleep.
+    awaited_responses: i32,
+    /// Those that are no longer waited for.
     abandoned_responses: i32,
     warnings: BTreeSet<String>,
 }
@@ -40,6 +42,7 @@ impl ClockControl {
             tree,
             guard: None,
             supervisors: Supervisors::default(),
+            awaited_responses: 0,
             abandoned_responses: 0,
             warnings: BTreeSet::new(),
         }
@@ -51,7 +54,16 @@ impl ClockControl {
         bot.input().map_or(Ok(()), |input| self.tree.add_empty_input(input))
     }
 
-    /// Whether the bot waits for nothing that keeps the real clock. Call it when the tree was found asleep, and again
+    /// Whether all threads of the tree slept at one moment of this call.
+    pub fn is_asleep(&mut self) -> bool {
+        // Another server may respond right after that moment, so a later count could miss its response. This count
+        // holds for that moment if no thread has run since.
+        let cpu_time = self.tree.cpu_time();
+        self.awaited_responses = self.clock.usage().awaited_responses;
+        self.tree.is_asleep() && self.tree.cpu_time() == cpu_time
+    }
+
+    /// Whether the bot waits for nothing that keeps the real clock. Call it after [`ClockControl::is_asleep`], and again
     /// until it says so. `waited` is the real time since the first call.
     pub fn may_move(&mut self, waited: Duration) -> Result<bool, Uncontrolled> {
         match self.real_clock_part() {
@@ -93,7 +105,7 @@ impl ClockControl {
     }
 
     fn awaits_other_server(&mut self, waited: Duration) -> bool {
-        let awaited = self.clock.usage().awaited_responses;
+        let awaited = self.awaited_responses;
         if awaited > self.abandoned_responses {
             if waited < RESPONSE_TIMEOUT {
                 return true;

@@ -177,7 +177,7 @@ impl Simulation {
             ensure!(stops == Stops::All || !self.stop.load(Ordering::Acquire), "stopped");
             let paused = Instant::now();
             thread::sleep(self.polls.next_pause(began.elapsed()));
-            if self.control.tree.is_asleep() {
+            if self.control.is_asleep() {
                 let waited = asleep_since.get_or_insert_with(Instant::now).elapsed();
                 if stops == Stops::All || self.control.may_move(waited)? {
                     self.work = None;
